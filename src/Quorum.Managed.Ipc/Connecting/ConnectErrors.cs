@@ -178,7 +178,7 @@ internal static class ConnectErrors
             _ => Errno.EBADMSG,
         },
         $"The handshake with {address} failed: {cause.Message}",
-        cause is WireFormatException ? "Does corosync really listen there?" : null,
+        cause is WireFormatException ? "Does corosync really listen there? It must be built for 64 bits." : null,
         cause);
 
     public static IpcException GoneWhileMapping(IpcException cause) => new(

@@ -16,7 +16,7 @@ internal static class MapErrors
         IpcStage.Map,
         Errno.EBADMSG,
         $"The daemon named the file '{name}', but {reason}. The name was not followed.",
-        remedy)
+        remedy ?? "corosync does not name such files: find out which process listens there (ss -xlp).")
     {
         IsUntrusted = true,
     };
