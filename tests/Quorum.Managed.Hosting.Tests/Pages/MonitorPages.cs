@@ -23,10 +23,4 @@ internal static class MonitorPages
             Console.WriteLine($"{snapshot.State} {snapshot.UnknownReason} {snapshot.Error?.Message}");
         }
     }
-
-    public static QuorumMonitor Leased()
-    {
-        QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.Leased };
-        return new QuorumMonitor(options);
-    }
 }

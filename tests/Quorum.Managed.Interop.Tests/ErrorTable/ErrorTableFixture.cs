@@ -117,7 +117,7 @@ public abstract partial class ErrorTableFixture : CorosyncFixture
         .Single(field => field.IsLiteral && (int)field.GetRawConstantValue()! == errno).Name;
 
     [GeneratedRegex(
-        @"^(## (?<message>.+)\n([^#|\n].*\n|\n)*?|\| (?<message>[^|]+) \|[^|]+\| )"
+        @"^(## (?<message>.+)\n([^#|\n].*\n|\n)*?|\| (?<message>[^|]+) \| )"
             + @"(?<codes>[A-Z][A-Za-z ]+, E\w+ \d+, \w+ \d+)( \|)?$",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 10_000)]
