@@ -3,4 +3,4 @@
 #     docker run --network=host -v /dev/shm:/dev/shm
 . "$(dirname "$0")/common.sh"
 step "own mount, pid, uts and ipc namespaces" \
-    unshare --mount --pid --fork --mount-proc --uts --ipc bash -c 'hostname sandbox; exec $QUORUM status --json'
+    unshare --mount --pid --fork --mount-proc --uts --ipc bash -c 'hostname sandbox; exec $STATUS'

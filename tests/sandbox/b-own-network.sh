@@ -9,10 +9,10 @@ export SOCKETS=${SOCKETS:-/tmp}
 # Runs inside the sandbox: mounts a /run of its own, with the sockets of these services in it.
 sockets='mount -t tmpfs none /run; for s in $SERVICES; do touch /run/$s; mount --bind $SOCKETS/$s /run/$s; done'
 SERVICES="quorum cmap" step "own network namespace, socket files bind-mounted" \
-    unshare --mount --net bash -c "$sockets; exec \$QUORUM status --json --endpoint unix:/run/quorum"
+    unshare --mount --net bash -c "$sockets; exec \$STATUS --endpoint unix:/run/quorum"
 SERVICES="quorum cmap" step "the same, found automatically, with no other /tmp" \
-    unshare --mount --net bash -c "$sockets; mount -t tmpfs none /tmp; exec \$QUORUM status --json"
+    unshare --mount --net bash -c "$sockets; mount -t tmpfs none /tmp; exec \$STATUS"
 SERVICES="" step "own network namespace, nothing mounted" \
-    unshare --mount --net bash -c "$sockets; mount -t tmpfs none /tmp; exec \$QUORUM status --json"
+    unshare --mount --net bash -c "$sockets; mount -t tmpfs none /tmp; exec \$STATUS"
 SERVICES="quorum" step "own network namespace, quorum's socket file alone" \
-    unshare --mount --net bash -c "$sockets; exec \$QUORUM status --json --endpoint unix:/run/quorum"
+    unshare --mount --net bash -c "$sockets; exec \$STATUS --endpoint unix:/run/quorum"

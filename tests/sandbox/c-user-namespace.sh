@@ -6,8 +6,8 @@
 . "$(dirname "$0")/common.sh"
 as_user() { setpriv --reuid 1000 --regid 1000 --clear-groups "$@"; }
 step "uid 1000 is root in its user namespace" \
-    as_user unshare --user --map-root-user bash -c 'grep -q " 1000 " /proc/self/uid_map && exec $QUORUM status --json'
+    as_user unshare --user --map-root-user bash -c 'grep -q " 1000 " /proc/self/uid_map && exec $STATUS'
 if [[ -n ${SOCKET:-} ]]; then
     step "the same at a path, where root shows as 65534" \
-        as_user unshare --user --map-root-user bash -c 'exec $QUORUM status --json --endpoint "unix:$SOCKET"'
+        as_user unshare --user --map-root-user bash -c 'exec $STATUS --endpoint "unix:$SOCKET"'
 fi

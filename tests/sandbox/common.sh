@@ -4,9 +4,10 @@
 #
 # QUORUM names the command, for example "dotnet /path/quorum.dll". Default: quorum.
 set -euo pipefail
-QUORUM=${QUORUM:-quorum}
+# On a busy machine, the start of .NET can take longer than the default timeout.
+STATUS="${QUORUM:-quorum} status --json --timeout 1m"
 # Diagnostics are off, because without a writable /tmp the runtime cannot make its diagnostics socket and complains.
-export DOTNET_EnableDiagnostics=0 DOTNET_CLI_HOME=/nonexistent HOME=/nonexistent QUORUM
+export DOTNET_EnableDiagnostics=0 DOTNET_CLI_HOME=/nonexistent HOME=/nonexistent STATUS
 
 # step WHAT COMMAND..: runs COMMAND and prints its exit code. It does not return the exit code, because a step may show
 # a refusal.

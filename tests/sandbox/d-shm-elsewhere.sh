@@ -4,6 +4,6 @@
 . "$(dirname "$0")/common.sh"
 step "host's /dev/shm at /run/host-shm, --shm-dir" \
     unshare --mount bash -c 'mkdir -p /run/host-shm && mount --bind /dev/shm /run/host-shm &&
-        mount -t tmpfs shm /dev/shm && exec $QUORUM status --json --shm-dir /run/host-shm'
+        mount -t tmpfs shm /dev/shm && exec $STATUS --shm-dir /run/host-shm'
 step "without --shm-dir" \
-    unshare --mount bash -c 'mount -t tmpfs shm /dev/shm && exec $QUORUM status --json'
+    unshare --mount bash -c 'mount -t tmpfs shm /dev/shm && exec $STATUS'

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/common.sh"
 step "read-only root, /tmp and /run" \
     unshare --mount bash -c 'mount -t tmpfs -o ro none /tmp; mount -o remount,ro /run; mount -o remount,bind,ro /
-        if touch /x 2>/dev/null; then echo writable; fi; exec $QUORUM status --json'
+        if touch /x 2>/dev/null; then echo writable; fi; exec $STATUS'
 step "and no /proc" \
     unshare --mount bash -c 'mount -t tmpfs -o ro none /tmp; mount -o remount,bind,ro /
-        mount -t tmpfs -o ro none /proc; exec $QUORUM status --json'
+        mount -t tmpfs -o ro none /proc; exec $STATUS'

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/common.sh"
 plain() { setpriv --reuid 1000 --regid 1000 --clear-groups --inh-caps=-all --bounding-set=-all --no-new-privs "$@"; }
 step "uid 1000, no capabilities" \
-    plain bash -c 'grep CapBnd /proc/self/status; exec $QUORUM status --json'
+    plain bash -c 'grep CapBnd /proc/self/status; exec $STATUS'
 if [[ -n ${SECCOMP:-} ]]; then
-    step "and a seccomp filter" plain "$SECCOMP" bash -c 'grep Seccomp: /proc/self/status; exec $QUORUM status --json'
+    step "and a seccomp filter" plain "$SECCOMP" bash -c 'grep Seccomp: /proc/self/status; exec $STATUS'
 fi
