@@ -59,27 +59,6 @@ public sealed record IpcAddress
     internal UnixDomainSocketEndPoint ToEndPoint() =>
         IsPath ? new UnixDomainSocketEndPoint(Value) : new UnixDomainSocketEndPoint(PadAbstract(Value));
 
-    // The address of a peer's socket. Null if the socket has no address, or an address that this type does not allow.
-    internal static IpcAddress? FromEndPoint(UnixDomainSocketEndPoint endPoint)
-    {
-        // In .NET's text an abstract name begins with @. A relative path could begin with @ too, but daemons do not
-        // bind relative paths.
-        string text = endPoint.ToString().TrimEnd('\0');
-        try
-        {
-            return text switch
-            {
-                ['@', ..] => Abstract(text[1..]),
-                ['/', ..] => Path(text),
-                _ => null,
-            };
-        }
-        catch (ArgumentException)
-        {
-            return null;
-        }
-    }
-
     internal static string PadAbstract(string name)
     {
         int padding = PathBytes - 1 - Encoding.UTF8.GetByteCount(name);

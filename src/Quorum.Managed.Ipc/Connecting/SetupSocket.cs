@@ -7,55 +7,46 @@ namespace Quorum.Managed.Ipc;
 
 // The stream socket on which a connection is set up. Afterwards it carries doorbells (single bytes that announce
 // messages), and when it ends, the daemon has gone away. The caller must keep the descriptor open during each call.
-//
-// Synchronous calls go to the descriptor: on a Socket a synchronous receive queues behind a pending asynchronous one,
-// and then blocks even if the Socket is non-blocking.
 internal sealed class SetupSocket : IDisposable
 {
     private const int SolSocket = 1;
     private const int SoPassCred = 16;
     private const int SoPeerCred = 17;
 
-    private readonly Socket _socket;
+    private readonly UnixSocket _socket;
 
-    private SetupSocket(Socket socket)
+    private SetupSocket(UnixSocket socket)
     {
         _socket = socket;
-        Handle = socket.SafeHandle;
-        Peer = PeerCredentialsOf(socket);
+        Peer = socket.GetOption<PeerCredentials>(SoPeerCred);
     }
 
-    public SafeHandle Handle { get; }
+    public SafeHandle Handle => _socket;
 
     public PeerCredentials Peer { get; }
 
     // Connects. Returns null while the daemon's backlog is full.
     public static SetupSocket? TryConnect(IpcAddress address)
     {
-        Socket? socket = null;
+        UnixSocket? socket = null;
         try
         {
-            socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { Blocking = false };
+            socket = UnixSocket.CreateStream();
             // Set before anything is sent, so that the kernel attaches this process's credentials to the first message.
             // The daemon reads them there.
-            socket.SetRawSocketOption(SolSocket, SoPassCred, BitConverter.GetBytes(1));
-            socket.Connect(address.ToEndPoint());
+            socket.SetOption(SoPassCred, 1);
+            socket.Connect(address);
             SetupSocket setup = new(socket);
             socket = null;
             return setup;
         }
-        catch (SocketException e) when (e.SocketErrorCode == SocketError.WouldBlock)
+        catch (SocketException e) when (e.NativeErrorCode == Errno.EAGAIN)
         {
             return null;
         }
-        catch (SocketException e) when (address.IsPath && IsMissing(address.Value, e))
+        catch (SocketException e) when (e.NativeErrorCode == Errno.ENOTDIR)
         {
             throw new SocketException(Errno.ENOENT);
-        }
-        catch (SocketException e) when (address is { IsPath: false })
-        {
-            // A new exception, because the original message contains the padded address with all its zeros.
-            throw new SocketException((int)e.SocketErrorCode);
         }
         finally
         {
@@ -75,8 +66,7 @@ internal sealed class SetupSocket : IDisposable
 
     // The address that the listener bound, which may differ from the address that was connected to. Null if the
     // listener has none.
-    public IpcAddress? BoundAddress() =>
-        _socket.RemoteEndPoint is UnixDomainSocketEndPoint bound ? IpcAddress.FromEndPoint(bound) : null;
+    public IpcAddress? BoundAddress() => _socket.PeerAddress();
 
     public void SendRequest(ConnectRequest request)
     {
@@ -112,7 +102,7 @@ internal sealed class SetupSocket : IDisposable
     {
         try
         {
-            _ = await _socket.ReceiveAsync(Memory<byte>.Empty, SocketFlags.None, cancellationToken)
+            _ = await _socket.ForAwaiting().ReceiveAsync(Memory<byte>.Empty, SocketFlags.None, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -122,22 +112,7 @@ internal sealed class SetupSocket : IDisposable
     }
 
     // Wakes all waits, and shows the daemon that the connection has ended. The descriptor stays open.
-    public void Shutdown()
-    {
-        try
-        {
-            _socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (SocketException)
-        {
-            // The daemon has closed its side.
-        }
-    }
+    public void Shutdown() => _socket.Shutdown();
 
     public void Dispose() => _socket.Dispose();
-
-    // ENOENT is AddressNotAvailable in .NET. ENOTDIR has no name there.
-    private static bool IsMissing(string path, SocketException cause) =>
-        cause.SocketErrorCode is SocketError.AddressNotAvailable
-        || (cause.SocketErrorCode is SocketError.SocketError && !Path.Exists(path));
 }

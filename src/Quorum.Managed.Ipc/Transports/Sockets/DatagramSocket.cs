@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed.Ipc.Sockets;
@@ -6,23 +7,20 @@ namespace Quorum.Managed.Ipc.Sockets;
 // One of the two datagram sockets of a connection. The caller must keep the descriptor open during each call.
 internal sealed class DatagramSocket : IDisposable
 {
-    private const int SolSocket = 1;
     private const int SoSendBuffer = 7;
+    private const int SoReceiveBuffer = 8;
     private const int Reserved = 32;        // of the send buffer, by the kernel
 
-    private readonly Socket _socket;
+    private readonly UnixSocket _socket;
     private readonly byte[] _peeked = new byte[1];
 
-    private DatagramSocket(Socket socket)
+    private DatagramSocket(UnixSocket socket)
     {
-        Span<byte> buffer = stackalloc byte[sizeof(int)];
-        _ = socket.GetRawSocketOption(SolSocket, SoSendBuffer, buffer);
-        LargestMessage = BitConverter.ToInt32(buffer) - Reserved;
+        LargestMessage = socket.GetOption<int>(SoSendBuffer) - Reserved;
         _socket = socket;
-        Handle = socket.SafeHandle;
     }
 
-    public SafeSocketHandle Handle { get; }
+    public SafeHandle Handle => _socket;
 
     // In bytes. The kernel limits the send buffer to net.core.wmem_max, whatever size was requested.
     public int LargestMessage { get; }
@@ -30,16 +28,16 @@ internal sealed class DatagramSocket : IDisposable
     // If the socket's own address is a path, its file is removed with the socket.
     public static DatagramSocket Open(IpcAddress own, IpcAddress daemon, int maxMessageSize)
     {
-        Socket? socket = null;
+        UnixSocket? socket = null;
         try
         {
-            socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            socket = UnixSocket.CreateDatagram();
             // Connect before binding. Then only the daemon can send to the bound name. An unconnected socket would also
             // have a short queue, of only eleven datagrams.
-            socket.Connect(daemon.ToEndPoint());
-            socket.Bind(own.ToEndPoint());
-            socket.SendBufferSize = Math.Max(socket.SendBufferSize, maxMessageSize);
-            socket.ReceiveBufferSize = Math.Max(socket.ReceiveBufferSize, maxMessageSize);
+            socket.Connect(daemon);
+            socket.Bind(own);
+            socket.SetOption(SoSendBuffer, Math.Max(socket.GetOption<int>(SoSendBuffer), maxMessageSize));
+            socket.SetOption(SoReceiveBuffer, Math.Max(socket.GetOption<int>(SoReceiveBuffer), maxMessageSize));
             DatagramSocket opened = new(socket);
             socket = null;
             return opened;
@@ -82,7 +80,7 @@ internal sealed class DatagramSocket : IDisposable
         try
         {
             // Peeks at one byte: a receive into an empty buffer would discard the datagram.
-            _ = await _socket.ReceiveAsync(_peeked, SocketFlags.Peek, cancellationToken)
+            _ = await _socket.ForAwaiting().ReceiveAsync(_peeked, SocketFlags.Peek, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (SocketException)
