@@ -5,38 +5,36 @@ namespace Quorum.Managed.Ipc.SharedMemory;
 // The writing end of a ring. A ring has one writer, used by one thread at a time.
 // protocol-docs/shared-memory-rings.md, "Writing".
 //
-// Invariant: _index is where the next chunk goes. Only this writer moves it, so it is kept here, and the header's copy
-// is written but never read again.
+// The write index is kept only in the header, and is checked at each use. So after fork(2), parent and child can take
+// turns with one connection.
 internal sealed class RingWriter
 {
     private readonly RingMemory _ring;
-    private uint _index;
 
     public RingWriter(RingMemory ring)
     {
         _ring = ring;
-        _index = RingMemory.CheckIndex(Volatile.Read(ref ring.WriteIndex), ring.Capacity, "write");
+        _ = Index;
     }
 
     // Where the next chunk goes, in words.
-    public uint Index => _index;
+    public uint Index => RingMemory.CheckIndex(Volatile.Read(ref _ring.WriteIndex), _ring.Capacity, "write");
 
     // Commits a chunk and posts the semaphore. Returns false, without changing anything, if there is not enough space
     // for the chunk.
     public bool TryWrite(ReadOnlySpan<byte> payload)
     {
-        if ((ulong)payload.Length + RingLayout.ChunkMarginBytes > FreeBytes())
+        uint index = Index;
+        if ((ulong)payload.Length + RingLayout.ChunkMarginBytes > FreeBytes(index))
         {
             return false;
         }
 
-        uint index = _index;
         uint next = _ring.Next(index, (uint)payload.Length);
         _ring.Word(index + RingLayout.ChunkSize) = 0;
         Volatile.Write(ref _ring.Word(index + RingLayout.ChunkMagic), RingLayout.MagicAllocated);
         _ring.CopyIn(index + RingLayout.ChunkHeaderWords, payload);
         _ring.Word(index + RingLayout.ChunkSize) = (uint)payload.Length;
-        _index = next;
         Volatile.Write(ref _ring.WriteIndex, next);
         // Release: a reader that sees the magic sees the payload and the size.
         Volatile.Write(ref _ring.Word(index + RingLayout.ChunkMagic), RingLayout.MagicCommitted);
@@ -56,7 +54,7 @@ internal sealed class RingWriter
             count++;
         }
 
-        if (needed > FreeBytes())
+        if (needed > FreeBytes(Index))
         {
             return 0;
         }
@@ -69,12 +67,12 @@ internal sealed class RingWriter
         return count;
     }
 
-    private ulong FreeBytes()
+    private ulong FreeBytes(uint index)
     {
         // Acquire: the reader has finished with the words before its index.
         uint read = RingMemory.CheckIndex(Volatile.Read(ref _ring.ReadIndex), _ring.Capacity, "read");
-        uint words = _index > read ? read + _ring.Capacity - _index - 1
-            : _index < read ? read - _index - 1
+        uint words = index > read ? read + _ring.Capacity - index - 1
+            : index < read ? read - index - 1
             : _ring.Semaphore.Value == 0 ? _ring.Capacity : 0;
         return (ulong)words * 4;
     }
