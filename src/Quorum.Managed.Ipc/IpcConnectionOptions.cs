@@ -42,6 +42,9 @@ public sealed record IpcConnectionOptions
     /// </summary>
     public IReadOnlyList<uint> AdditionalTrustedUids { get; init; } = [];
 
+    // Whether connecting tries again while the daemon starts or its backlog is full. If not, it fails with EAGAIN.
+    internal bool WaitsForStart { get; init; } = true;
+
     internal void Validate()
     {
         if (Addresses is null || Addresses.Count == 0)

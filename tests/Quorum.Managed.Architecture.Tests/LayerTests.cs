@@ -18,6 +18,7 @@ public sealed class LayerTests
     private const string AspNetCore = "Quorum.Managed.AspNetCore";
     private const string OpenTelemetry = "Quorum.Managed.OpenTelemetry";
     private const string Gateway = "Quorum.Managed.Gateway";
+    private const string Native = "Quorum.Managed.Native";
     private const string Programs = "Quorum.Managed.Programs";
     private const string Analyzers = "Quorum.Managed.Analyzers";
     private const string CodeFixes = "Quorum.Managed.CodeFixes";
@@ -35,6 +36,7 @@ public sealed class LayerTests
         [Programs] = [Client],
         [Cli] = [Client, Programs, Testing],
         [Gateway] = [Client, Programs],
+        [Native] = [Client],
         [Analyzers] = [],
         [CodeFixes] = [],
     };

@@ -54,6 +54,9 @@ public record CorosyncConnectionOptions
     /// <summary>How a call waits for its response. Defaults to <see cref="WaitStrategy.Adaptive"/>.</summary>
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
 
+    // Whether connecting tries again while the daemon starts. libquorum does not.
+    internal bool WaitsForStart { get; init; } = true;
+
     // The layer that uses the other options checks them.
     internal virtual void Validate()
     {
@@ -76,6 +79,7 @@ public record CorosyncConnectionOptions
         ConnectTimeout = ConnectTimeout,
         MaxMessageSize = MaxMessageSize,
         SharedMemoryDirectory = SharedMemoryDirectory,
+        WaitsForStart = WaitsForStart,
         WaitStrategy = WaitStrategy,
     };
 }
