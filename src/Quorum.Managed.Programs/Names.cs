@@ -28,6 +28,8 @@ internal static class Names
 
     public static string Of(ClusterPartKind kind) => Camel(kind.ToString());
 
+    public static string Of(ProblemKind kind) => Camel(kind.ToString());
+
     // In corosync.conf's words where it has one. Bits without a name are one hexadecimal number.
     public static IEnumerable<string> Of(VoteQuorumFlags flags)
     {

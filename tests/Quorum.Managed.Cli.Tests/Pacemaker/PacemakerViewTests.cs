@@ -52,7 +52,9 @@ public sealed class PacemakerViewTests
     [TestCase("online='true' standby_onfail='true'", true, "standby")]
     [TestCase("online='true' maintenance='true'", true, "maintenance")]
     [TestCase("online='true' standby='true' maintenance='true'", true, "standby, maintenance")]
-    [TestCase("online='true' pending='true'", true, "joins or leaves")]
+    [TestCase("online='true' standby='true' pending='true'", true, "pending: Pacemaker is stopped or starting")]
+    [TestCase("online='true' shutdown='true'", true, "shutting down")]
+    [TestCase("online='false' standby='true'", false, "off, last fenced at 2026-12-21 10:00 UTC, standby")]
     [TestCase("online='true' unclean='true'", true, "to be fenced")]
     [TestCase("online='false' unclean='true'", false, "not fenced yet: resources wait")]
     [TestCase("online='false'", true, "Pacemaker does not run")]
@@ -158,7 +160,8 @@ public sealed class PacemakerViewTests
             "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", StringComparison.Ordinal))!;
         ClusterNode node = new() { Id = new NodeId(2), State = ClusterNodeState.Member };
         const string expected = "{'pacemaker':{'online':true,'standby':false,'maintenance':true,'unclean':false,"
-            + "'fencedAt':'2026-12-21T10:00:00Z','text':'maintenance'}}";
+            + "'fencedAt':'2026-12-21T10:00:00Z','text':'maintenance',"
+            + "'lastFencing':{'client':'','origin':'node1','delegate':null,'failedTries':0,'reason':null}}}";
         Assert.That(JsonFields.Line(json => view.Write(json, node)), Is.EqualTo(expected.Replace('\'', '"')));
         Assert.That(JsonFields.Line(json => view.Write(json, node with { Id = new NodeId(3) })), Is.EqualTo("{}"));
     }

@@ -28,7 +28,8 @@ internal static class XmlProgram
         IEnumerable<string> arguments,
         Func<XmlReader, T?> read,
         TimeSpan patience,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        KeyValuePair<string, string?>? variable = null)
         where T : class
     {
         ProcessStartInfo start = new(program, arguments)
@@ -38,6 +39,11 @@ internal static class XmlProgram
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        if (variable is { } setting)
+        {
+            start.Environment[setting.Key] = setting.Value;
+        }
+
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(patience);
         string errors = "";
@@ -76,6 +82,34 @@ internal static class XmlProgram
             End(process);
         }
     }
+
+    // The same for a caller that looks at the attributes of each element. Whether the answer was complete: if not,
+    // visit may still be running, and the caller must not use what it has collected.
+    public static async Task<bool> VisitAsync(
+        string program,
+        IEnumerable<string> arguments,
+        Action<XmlReader> visit,
+        TimeSpan patience,
+        CancellationToken cancellationToken,
+        KeyValuePair<string, string?>? variable = null) =>
+        patience > TimeSpan.Zero && (await AskAsync(
+            program,
+            arguments,
+            reader =>
+            {
+                while (reader.Read())
+                {
+                    if (reader.NodeType == XmlNodeType.Element)
+                    {
+                        visit(reader);
+                    }
+                }
+
+                return reader;
+            },
+            patience,
+            cancellationToken,
+            variable).ConfigureAwait(false)).Answer is not null;
 
     private static T? Read<T>(Stream output, Func<XmlReader, T?> read)
         where T : class

@@ -1,0 +1,232 @@
+using System.Globalization;
+using System.Net;
+using System.Xml;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Programs;
+
+// Makes a PacemakerView of crm_mon's XML. What it does not know is skipped.
+//
+// Source: the schemas in /usr/share/pacemaker/api, and answers of Pacemaker 2.1.5.
+internal sealed class CrmMonReader
+{
+    private readonly XmlReader _xml;
+    private readonly List<PacemakerNode> _nodes = [];
+    private readonly List<PacemakerNode> _remoteNodes = [];
+    private readonly List<(string Target, string? Status, Fencing Fencing)> _fencings = [];
+    private readonly List<(string Service, ServiceFailure Failure)> _failures = [];
+    private readonly List<(PacemakerService Service, ServiceInstance Instance)> _instances = [];
+
+    // The clones, groups and bundles around the present element, the innermost on top.
+    private readonly Stack<Parent> _parents = [];
+
+    // Where the resource that was read last is active.
+    private List<string> _places = [];
+    private PacemakerView _view = new();
+
+    private CrmMonReader(XmlReader xml) => _xml = xml;
+
+    // Null unless this is an answer with nodes. also: gets the section's name and the reader at each element, of which
+    // it may read attributes. Throws XmlException where the XML is broken.
+    public static PacemakerView? Read(XmlReader xml, Action<string, XmlReader>? also = null)
+    {
+        CrmMonReader reader = new(xml);
+        bool isPacemaker = false;
+        string section = "";
+        while (xml.Read())
+        {
+            if (xml.NodeType == XmlNodeType.Element)
+            {
+                isPacemaker |= xml is { Depth: 0, Name: "pacemaker-result" };
+                section = xml.Depth == 1 ? xml.Name : section;
+                also?.Invoke(section, xml);
+                reader.ReadElement(section);
+            }
+        }
+
+        return isPacemaker && reader._nodes.Count > 0 ? reader.Complete() : null;
+    }
+
+    // Whether this element says that the user may not ask: CRM_EX_INSUFFICIENT_PRIV.
+    public static bool IsRefusal(XmlReader xml) => xml.Name is "status" && xml.GetAttribute("code") is "4";
+
+    // The element <failure>, which crm_simulate has too.
+    public static (string Service, ServiceFailure Failure) FailureOf(XmlReader xml)
+    {
+        // RESOURCE_ACTION_INTERVAL, or RESOURCE_last_failure_0. The resource's name may have underscores too.
+        string key = xml.GetAttribute("op_key") ?? xml.GetAttribute("id") ?? "";
+        string action = xml.GetAttribute("task") ?? "an action";
+        int end = key.LastIndexOf(
+            key.EndsWith("_last_failure_0", StringComparison.Ordinal) ? "_last_" : $"_{action}_",
+            StringComparison.Ordinal);
+
+        // After a timeout the exit status says only "error".
+        string result = xml.GetAttribute("status") is { Length: > 0 } status and not ("complete" or "Done")
+            ? status.ToLowerInvariant()
+            : xml.GetAttribute("exitstatus") ?? "error";
+        return (PacemakerService.NameOf(end < 0 ? key : key[..end]), new ServiceFailure(
+            action,
+            xml.GetAttribute("node") ?? "",
+            WordsOf(xml, "exitreason") is { } reason ? $"{result}: {reason}" : result,
+            TimeOf(xml.GetAttribute("last-rc-change"))));
+    }
+
+    // Pacemaker 2.1 escapes an agent's words twice.
+    private static string? WordsOf(XmlReader xml, string attribute) =>
+        xml.GetAttribute(attribute) is { Length: > 0 } words and not "none" ? WebUtility.HtmlDecode(words) : null;
+
+    private static DateTimeOffset? TimeOf(string? text) =>
+        DateTimeOffset.TryParse(
+            text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+            ? time
+            : null;
+
+    // The sections are children of the root. An element <node> stands in several of them.
+    private void ReadElement(string section)
+    {
+        switch (_xml.Depth, section, _xml.Name)
+        {
+            case (2, "summary", "current_dc"):
+                _view = _view with { IsStarting = _xml.GetAttribute("present") is "false" };
+                break;
+            case (2, "summary", "cluster_options"):
+                _view = _view with
+                {
+                    IsInMaintenance = Is("maintenance-mode"),
+                    StopsAll = Is("stop-all-resources"),
+                    HasFencing = (_xml.GetAttribute("fencing-enabled") ?? _xml.GetAttribute("stonith-enabled"))
+                        is not "false",
+                };
+                break;
+            case (2, "nodes", "node"):
+                ReadNode();
+                break;
+            case ( >= 2, "resources", _):
+                ReadResource();
+                break;
+            case (2, "failures", "failure"):
+                _failures.Add(FailureOf(_xml));
+                break;
+            // Agents that fence by storage give a node its disks back when it joins: "on" is no fencing.
+            case (2, "fence_history", "fence_event") when _xml.GetAttribute("action") is not "on":
+                // A client is a program's name and its process id.
+                Fencing fencing = new(
+                    Text("client").Split('.')[0], Text("origin"), TimeOf(_xml.GetAttribute("completed")))
+                {
+                    Delegate = _xml.GetAttribute("delegate"),
+                    Error = WordsOf(_xml, "exit-reason"),
+                };
+                _fencings.Add((Text("target"), _xml.GetAttribute("status"), fencing));
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void ReadNode()
+    {
+        PacemakerNode node = new(default, Text("name"))
+        {
+            IsOnline = Is("online"),
+            // Pacemaker says "standby" about each pending node, because it starts nothing there.
+            IsStandby = (Is("standby") && !Is("pending")) || Is("standby_onfail"),
+            IsInMaintenance = Is("maintenance"),
+            IsUnclean = Is("unclean"),
+            IsPending = Is("pending"),
+            IsShuttingDown = Is("shutdown"),
+            IsGuest = _xml.GetAttribute("id_as_resource") is not null,
+        };
+        string? type = _xml.GetAttribute("type");
+        if (type is "remote")
+        {
+            _remoteNodes.Add(node);
+        }
+        else if (type is null or "member" && node.Name.Length > 0
+            && uint.TryParse(Text("id"), NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
+        {
+            _nodes.Add(node with { Id = new NodeId(id) });
+        }
+    }
+
+    private void ReadResource()
+    {
+        while (_parents.TryPeek(out Parent top) && top.Depth >= _xml.Depth)
+        {
+            _ = _parents.Pop();
+        }
+
+        _ = _parents.TryPeek(out Parent parent);
+        string? target = _xml.GetAttribute("target_role");
+        bool isDisabled = parent.IsDisabled || Is("disabled")
+            || string.Equals(target, "Stopped", StringComparison.OrdinalIgnoreCase);
+        bool needsPromotion = (parent.NeedsPromotion || Is("multi_state")) && target is not ("Unpromoted" or "Slave");
+        switch (_xml.Name)
+        {
+            case "clone" or "group" or "bundle" or "replica":
+                _parents.Push(new Parent(
+                    _xml.Depth, _xml.Name is "group", parent.IsClone || _xml.Name is "clone", needsPromotion, isDisabled));
+                break;
+            case "resource":
+                _places = [];
+                _instances.Add((
+                    new PacemakerService(PacemakerService.NameOf(Text("id")), Text("resource_agent"))
+                    {
+                        IsClone = parent.IsClone,
+                        NeedsPromotion = needsPromotion,
+                        // A resource that was deleted is shown until it has stopped.
+                        IsDisabled = isDisabled || Is("orphaned") || Is("removed"),
+                        IsManaged = Text("managed") is not "false",
+                    },
+                    new ServiceInstance(
+                        _places,
+                        IsPromoted: Text("role") is "Promoted" or "Master",
+                        IsFailed: Is("failed"),
+                        IsBlocked: Is("blocked"),
+                        IsBusy: Text("pending") is not ("" or "Monitoring"))));
+                if (parent.IsGroup && isDisabled)
+                {
+                    // The rest of the group waits for this member.
+                    _parents.Push(_parents.Pop() with { IsDisabled = true });
+                }
+
+                break;
+            case "node":
+                _places.Add(Text("name"));
+                break;
+            default:
+                break;
+        }
+    }
+
+    private PacemakerView Complete()
+    {
+        ILookup<string, (string?, Fencing)> fencings =
+            _fencings.ToLookup(static one => one.Target, static one => (one.Status, one.Fencing), StringComparer.Ordinal);
+        ILookup<string, ServiceFailure> failures =
+            _failures.ToLookup(static one => one.Service, static one => one.Failure, StringComparer.Ordinal);
+        return _view with
+        {
+            Nodes = [.. _nodes.Select(WithHistory)],
+            RemoteNodes = [.. _remoteNodes.Select(WithHistory)],
+            Services =
+            [
+                .. _instances.GroupBy(static one => one.Service.Name, StringComparer.Ordinal).Select(same =>
+                    same.First().Service with
+                    {
+                        IsDisabled = same.All(static one => one.Service.IsDisabled),
+                        Instances = [.. same.Select(static one => one.Instance)],
+                        Failures = [.. failures[same.Key].OrderByDescending(static failure => failure.At)],
+                    }),
+            ],
+        };
+
+        PacemakerNode WithHistory(PacemakerNode node) =>
+            node with { IsUnknown = _view.IsStarting, Fencings = NodeFencings.Of(fencings[node.Name]) };
+    }
+
+    private bool Is(string attribute) => _xml.GetAttribute(attribute) is "true";
+
+    private string Text(string attribute) => _xml.GetAttribute(attribute) ?? "";
+
+    private readonly record struct Parent(int Depth, bool IsGroup, bool IsClone, bool NeedsPromotion, bool IsDisabled);
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using System.Xml;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Programs;
+
+// What Pacemaker knows of the cluster, and corosync does not: whether a node that is gone was fenced or left in order,
+// which nodes run no services by an administrator's will, and how the services are. It is for people. No yes of quorum
+// may rest on it: a node can be alive while Pacemaker takes it for gone.
+internal sealed record PacemakerView
+{
+    // The nodes that corosync has too.
+    public IReadOnlyList<PacemakerNode> Nodes { get; init; } = [];
+
+    // Remote nodes and guest nodes. They run services, and have neither corosync, nor an id, nor a vote.
+    public IReadOnlyList<PacemakerNode> RemoteNodes { get; init; } = [];
+
+    public IReadOnlyList<PacemakerService> Services { get; init; } = [];
+
+    // Whether Pacemaker leaves all services as they are, whatever happens (maintenance-mode).
+    public bool IsInMaintenance { get; init; }
+
+    // Whether Pacemaker keeps all services stopped (stop-all-resources).
+    public bool StopsAll { get; init; }
+
+    // Whether it fences lost nodes at all: fencing-enabled, which was stonith-enabled before Pacemaker 3.
+    public bool HasFencing { get; init; } = true;
+
+    // Pacemaker has chosen no coordinator yet. Until then it calls all nodes unclean and all services stopped.
+    public bool IsStarting { get; init; }
+
+    public IEnumerable<PacemakerNode> AllNodes => Nodes.Concat(RemoteNodes);
+
+    // Null when this is no answer of crm_mon, when it is broken, and when Pacemaker does not run.
+    public static PacemakerView? Parse(TextReader xml)
+    {
+        try
+        {
+            using XmlReader reader = XmlReader.Create(xml, XmlProgram.Settings);
+            return CrmMonReader.Read(reader);
+        }
+        catch (XmlException)
+        {
+            return null;
+        }
+    }
+
+    // Whether the answer is that this user may not ask.
+    public static bool IsRefusal(TextReader xml)
+    {
+        try
+        {
+            using XmlReader reader = XmlReader.Create(xml, XmlProgram.Settings);
+            return reader.ReadToDescendant("status") && CrmMonReader.IsRefusal(reader);
+        }
+        catch (XmlException)
+        {
+            return false;
+        }
+    }
+
+    public PacemakerNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
+
+    // Whether this is the same cluster as that of corosync's view. The asked daemon can be that of a container or a
+    // simulator, and Pacemaker that of the host.
+    public bool IsOf(ClusterView view) => view.Nodes.Count > 0 && view.Nodes.All(node =>
+        Find(node.Id) is { } known
+        && (node.Name is null || NodeNames.AreSame(node.Name, known.Name)));
+
+    // corosync's view, with Pacemaker's name for each node that corosync.conf does not name.
+    public ClusterView AddNames(ClusterView view) => view with
+    {
+        Nodes = [.. view.Nodes.Select(node => node with { Name = node.Name ?? Find(node.Id)?.Name })],
+    };
+
+    // Whether Pacemaker is going to cut the node's power, whatever corosync says about the node now.
+    public bool WillFence(PacemakerNode node) =>
+        node.Fencings.IsPending || (node.IsUnclean && HasFencing && !IsStarting);
+
+    // What Pacemaker adds to corosync's state of a node, in a few words. Null if there is nothing.
+    public string? Tell(ClusterNode node) => Find(node.Id) is { } known
+        ? (known with { IsInMaintenance = known.IsInMaintenance || IsInMaintenance }).Tell(
+            node.State is ClusterNodeState.Member or ClusterNodeState.Leaving, HasFencing)
+        : null;
+
+    // The field "pacemaker" of a node, the same wherever nodes are written as JSON.
+    public void Write(Utf8JsonWriter json, ClusterNode node)
+    {
+        if (Find(node.Id) is { } known)
+        {
+            Write(json, known, Tell(node));
+        }
+    }
+
+    public void Write(Utf8JsonWriter json, PacemakerNode node, string? text)
+    {
+        json.WriteStartObject("pacemaker");
+        json.WriteBoolean("online", node.IsOnline);
+        json.WriteBoolean("standby", node.IsStandby);
+        json.WriteBoolean("maintenance", node.IsInMaintenance || IsInMaintenance);
+        json.WriteBoolean("unclean", node.IsUnclean);
+        if (node.FencedAt is { } time)
+        {
+            json.WriteString("fencedAt", time.UtcDateTime);
+        }
+
+        json.WriteString("text", text);
+        node.Fencings.Last?.Write(json);
+        json.WriteEndObject();
+    }
+}
