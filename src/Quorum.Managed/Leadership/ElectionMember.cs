@@ -312,6 +312,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             _wanted = null;
             _rule.IsCandidate = false;
+            // For quorum exec, which adds to its user's grace and so has a message of its own.
+            misfit.Data[nameof(LeastLeft)] = LeastLeft;
             wanted.SetException(misfit);
         }
     }
