@@ -39,6 +39,15 @@ internal static class SimulateCommand
             if (options.Node == 0)
             {
                 await using SimulatorGroup group = SimulatorGroup.Start(options.Cluster!, options with { Node = 1 });
+                if (options.Address is { IsPath: true } && group.Simulators.Count > 1)
+                {
+                    // Clients look for the other services of a node in the directory of its quorum service.
+                    host.WriteError(
+                        "warning: at a path, only the quorum service differs by node. Votes, names, links and groups "
+                        + "are those of node 1, so leases and elections are wrong on the other nodes. For those, use "
+                        + "--endpoint abstract:NAME.");
+                }
+
                 await new SimulateConsole(host, [.. group.Simulators]).RunAsync(script, speed, cancellationToken);
             }
             else
@@ -85,7 +94,7 @@ internal sealed class SimulateArguments
         "LINES",
         "corosync.conf's quorum section, or options of it: --quorum \"two_node: 1\". Separate several options with " +
         "semicolons or line breaks.",
-        SimulatedQuorum.Parse);
+        ParseQuorum);
 
     private readonly Option<int?> _node = ParsedOption.Number(
         "--node",
@@ -144,18 +153,9 @@ internal sealed class SimulateArguments
             throw new UsageException($"--node: there is no node {node} of {votes.Length}. 0 serves all nodes.");
         }
 
-        IpcAddress address = result.GetValue(_endpoint) ?? IpcAddress.Abstract(DefaultName);
-        if (node == 0 && address.IsPath && votes.Length > 1)
-        {
-            // Clients look for the other services of a node in the directory of its quorum service.
-            throw new UsageException(
-                "--node 0 needs an endpoint abstract:NAME: at paths in one directory, cmap, votequorum, cfg and cpg of "
-                + "all nodes would be those of node 1.");
-        }
-
         return new QuorumSimulatorOptions
         {
-            Address = address,
+            Address = result.GetValue(_endpoint) ?? IpcAddress.Abstract(DefaultName),
             Cluster = Cluster(votes, result.GetValue(_quorum) ?? new SimulatedQuorum()),
             Node = (uint)node,
             Transport = result.GetValue(_transport) ?? IpcConnectionType.SharedMemory,
@@ -187,6 +187,24 @@ internal sealed class SimulateArguments
             ? addresses[0]
             : throw new FormatException("a simulator listens at one address: abstract:NAME or unix:/PATH.");
     }
+
+    private static SimulatedQuorum ParseQuorum(string text)
+    {
+        try
+        {
+            return SimulatedQuorum.Parse(text);
+        }
+        catch (FormatException e) when (File.Exists(text) || HasOtherSection(text))
+        {
+            throw new FormatException(
+                "give the text of the quorum section alone: "
+                + "--quorum \"$(sed -n '/^quorum *{/,/^}/p' /etc/corosync/corosync.conf)\"",
+                e);
+        }
+    }
+
+    private static bool HasOtherSection(string text) => text.Split('\n', ';').Any(static line =>
+        line.Split('{')[0].Trim() is "totem" or "nodelist" or "logging" or "system" or "uidgid" or "resources");
 
     private static int[] ParseVotes(string text) =>
     [

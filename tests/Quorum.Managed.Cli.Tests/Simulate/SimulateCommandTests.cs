@@ -51,6 +51,29 @@ public sealed class SimulateCommandTests
         Assert.That((asked.ExitCode, served.ExitCode), Is.EqualTo((1, 0)), served.Error + asked.Error);
     }
 
+    [Test]
+    public async Task Simulate_serves_the_quorum_service_of_every_node_at_a_path_and_warns_about_the_others()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("quorum-test-");
+        string endpoint = $"unix:{folder.FullName}/sim";
+        string script = Path.Combine(folder.FullName, "script");
+        await File.WriteAllTextAsync(script, "at 0s partition 1 | 2 3\n");
+        using CancellationTokenSource stop = new();
+        ExpectingWriter output = new("the script has ended");
+        Task<CommandRun> serving = CommandRun.InvokeAsync(
+            ["simulate", "--endpoint", endpoint, "--node", "0", "--script", script],
+            host => host with { Out = output },
+            stop.Token);
+        await output.WhenWrittenAsync(serving);
+        CommandRun alone = await CommandRun.InvokeAsync("check", "--endpoint", endpoint + "-1");
+        CommandRun other = await CommandRun.InvokeAsync("check", "--endpoint", endpoint + "-3");
+        await stop.CancelAsync();
+        CommandRun served = await serving;
+        folder.Delete(recursive: true);
+        Assert.That((alone.ExitCode, other.ExitCode, served.ExitCode), Is.EqualTo((1, 0, 0)), other.Error);
+        Assert.That(served.Error, Does.StartWith("quorum: warning: at a path, only the quorum service differs"));
+    }
+
     [TestCase("--nodes", "0", "--nodes: '0'")]
     [TestCase("--nodes", "-1", "--nodes: '-1'")]
     [TestCase("--nodes", "x", "--nodes: 'x'")]
@@ -64,7 +87,9 @@ public sealed class SimulateCommandTests
     [TestCase("--endpoint", "automatic", "--endpoint: a simulator listens at one address")]
     [TestCase("--endpoint", "nowhere", "--endpoint: 'nowhere'")]
     [TestCase("--node", "4", "--node")]
-    [TestCase("--endpoint=unix:/tmp/quorum-of-all", "--node=0", "--node 0 needs an endpoint abstract:NAME")]
+    [TestCase("--quorum", "totem {\n version: 2\n}\nquorum {\n two_node: 1\n}", "the quorum section alone")]
+    [TestCase("--quorum", "quorum {\n two_node: 1\n}\nlogging {\n debug: off\n}", "the quorum section alone")]
+    [TestCase("--quorum", "/etc/passwd", "the quorum section alone")]
     [TestCase("--speed", "0", "--speed")]
     [TestCase("--script", "/no/such/file", "--script: ")]
     public async Task Simulate_with_a_wrong_option_is_a_usage_error_that_names_it(
