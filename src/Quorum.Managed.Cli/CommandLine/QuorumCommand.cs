@@ -133,9 +133,25 @@ internal static class QuorumCommand
         };
         int exitCode = await result.InvokeAsync(configuration, cancellationToken);
         return text.GetStringBuilder().Length > 0
-            && host.TryWrite(output => output.Write(text.ToString()), CommandHost.NoLimit) is { } lost
+            && host.TryWrite(output => output.Write(OptionsFirst(text.ToString(), args)), CommandHost.NoLimit) is { } lost
             ? throw lost
             : exitCode;
+    }
+
+    // System.CommandLine's usage line has the options last, and cannot be configured. But options after exec's CMD
+    // belong to CMD. So the help has them first, as the man pages do.
+    private static string OptionsFirst(string help, IReadOnlyList<string> args)
+    {
+        const string options = " [options]";
+        int end = help.IndexOf(options, StringComparison.Ordinal);
+        if (end < 0 || !IsNamed(args))
+        {
+            return help;
+        }
+
+        string command = " " + args[0];
+        int start = help.LastIndexOf(command, end, StringComparison.Ordinal);
+        return help.Remove(end, options.Length).Insert(start + command.Length, options);
     }
 
     // The command that the help is about.

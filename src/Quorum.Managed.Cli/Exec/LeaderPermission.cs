@@ -30,7 +30,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     public override Moment ConfirmedAt => _now;
 
-    // Where Pacemaker names the leader nobody else acts before this process has let go. Even so an exec that hangs must
+    // If Pacemaker chooses the leader, nobody else acts before this process has let go. Even so, an exec that hangs must
     // not keep the others waiting until this node is fenced.
     public override RunTime RunTime => _end is { } end
         ? new RunTime(TermAt, end - KillTime)
@@ -84,8 +84,13 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // A term that has less left than ever before a renewal runs out: the command would get SIGTERM at once.
     public override bool CanStart(TimeSpan held) => _end is not { } end || end - Libc.Now >= _term?.LeastLeft;
 
-    public override string? Refusal(Moment now) =>
-        (_next?.Exception?.InnerException as InvalidOperationException)?.Message ?? WhyNotFits(_term, Grace);
+    // The election's own message would name the grace that it was given, which includes KillTime.
+    public override string? Refusal(Moment now)
+    {
+        InvalidOperationException? refused = _next?.Exception?.InnerException as InvalidOperationException;
+        TimeSpan? least = refused?.Data[nameof(IActingPeriod.LeastLeft)] as TimeSpan? ?? _term?.LeastLeft;
+        return WhyNotFits("the election " + election.Name, Grace, least) ?? refused?.Message;
+    }
 
     public override void LetGo()
     {

@@ -68,8 +68,22 @@ internal abstract class Permission : IDisposable
     }
 
     // Why a command with this grace can never be ended before a period ends, or null.
-    protected static string? WhyNotFits(IActingPeriod? period, TimeSpan grace) =>
-        PeriodWork.Misfit(period?.Name ?? "", grace + KillTime, period?.LeastLeft)?.Message;
+    // least: what the period has left just before it is renewed.
+    protected static string? WhyNotFits(string period, TimeSpan grace, TimeSpan? least)
+    {
+        if (least is not { } left || grace + KillTime < left)
+        {
+            return null;
+        }
+
+        // In whole tenths of a second, and below the limit.
+        const long tenth = TimeSpan.TicksPerSecond / 10;
+        TimeSpan longest = new(((left - KillTime).Ticks - 1) / tenth * tenth);
+        return $"a --grace of {Durations.Format(grace)} does not fit {period} at the timeouts of this cluster. " + (
+            longest > TimeSpan.Zero
+                ? $"Use --grace {Durations.Format(longest).Replace(" ", "", StringComparison.Ordinal)} or less."
+                : "Raise totem.consensus.");
+    }
 
     // Why it is not there, for the notice of who waits.
     public abstract WaitingReason? Waiting();

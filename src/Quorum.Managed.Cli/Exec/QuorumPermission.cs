@@ -47,7 +47,8 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
     public override bool CanStart(TimeSpan held) =>
         (_snapshot.IsExclusive is not null || held >= VotesTime) && HasTime;
 
-    public override string? Refusal(Moment now) => options.Strict ? WhyNotFits(_period, options.Grace) : null;
+    public override string? Refusal(Moment now) =>
+        options.Strict && _period is { } period ? WhyNotFits(period.Name, options.Grace, period.LeastLeft) : null;
 
     public override string? Notice() => (options.Strict, monitor.Votes) switch
     {

@@ -35,12 +35,14 @@ public sealed class ServiceUnitTests
 
     // exec makes a control group for the program.
     [TestCase("systemd/quorum-exec@.service")]
+    [TestCase("systemd/quorum-leader@.service")]
     [TestCase("systemd/quorum-notify@.service")]
     public void Unit_that_runs_exec_is_delegated(string file) =>
         Assert.That(ValueOf(Read(file), "Delegate"), Is.EqualTo("yes"));
 
     // Only a loss of quorum is in a hurry. exec still ends before systemd ends it.
     [TestCase("systemd/quorum-exec@.service")]
+    [TestCase("systemd/quorum-leader@.service")]
     [TestCase("systemd/quorum-notify@.service")]
     public void Unit_that_runs_exec_gives_its_program_time_when_a_user_stops_it(string file)
     {

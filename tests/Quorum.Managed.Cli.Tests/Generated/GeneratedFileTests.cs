@@ -62,11 +62,12 @@ public sealed partial class GeneratedFileTests
         string shown = Spaces().Replace(page.Output, " ");
         string[] lines =
         [
-            .. help.Out.Split('\n')
-                .Where(static line => line.StartsWith("  ", StringComparison.Ordinal))
-                // The usage begins with the name of the process.
-                .Where(static line => !line.EndsWith("[options]", StringComparison.Ordinal)),
+            .. help.Out.Split('\n').Where(static line => line.StartsWith("  ", StringComparison.Ordinal)),
         ];
+        // The usage begins with the name of the process, and the page has its words in capitals.
+        string usage = lines.Single(static line => line.Contains("[options]", StringComparison.Ordinal));
+        lines[Array.IndexOf(lines, usage)] = "quorum" + usage[usage.IndexOf($" {command} ", StringComparison.Ordinal)..]
+            .Replace("[options]", "[OPTIONS]", StringComparison.Ordinal);
         Assert.That(lines, Has.Length.GreaterThan(2));
         foreach (string line in lines)
         {

@@ -51,8 +51,9 @@ internal static class ManPageTexts
         "quorum-wait" => ("wait until this node has quorum",
         [
             ("quorum wait --timeout 5m", "Wait for at most 5 minutes, for example after a reboot."),
-            ("quorum wait --leader nightly --timeout 5s --quiet && /usr/local/bin/backup.sh",
-                "In a crontab of each node: run the job on the node that leads the election nightly."),
+            ("quorum wait --leader cron-leader --timeout 1m --quiet && /usr/local/bin/backup.sh",
+                "In a crontab of each node: run the job on the node where the service quorum-leader@cron-leader leads. "
+                + "The minute covers a leader that has just died."),
         ]),
         "quorum-exec" => ("run a command only while this node has quorum",
         [

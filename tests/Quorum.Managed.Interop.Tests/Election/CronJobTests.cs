@@ -1,0 +1,65 @@
+using System.Globalization;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Interop.Tests.Election;
+
+/// <summary>
+/// "A cron job on one node" of docs/exec.md at corosync's own timing, with the page's line and the unit's command.
+/// </summary>
+public sealed class CronJobTests : DefaultTimingFixture
+{
+    private const string Name = "cron-leader";
+    private const string Schedule = "0 3 * * * root ";
+
+    private static string Program { get; } = Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND")
+        is { Length: > 0 } file ? file : Quorum;
+
+    [Test]
+    public async Task Job_runs_on_the_leader_and_on_the_next_one_if_the_leader_has_just_died()
+    {
+        string unit = Line("deploy/systemd/quorum-leader@.service", "ExecStart=/usr/local/bin/quorum ")
+            .Replace("/usr/local/bin/%i", "sleep infinity", StringComparison.Ordinal)
+            .Replace("%i", Name, StringComparison.Ordinal);
+        string[] service = [Program, .. unit.Split(' ')];
+        await using NodeProcess first = Cluster.Node(1).Start(service);
+        await using NodeProcess second = Cluster.Node(2).Start(service);
+        await using NodeProcess third = Cluster.Node(3).Start(service);
+        int[] nodes = [1, 2, 3];
+        int leader = await RunCronAsync(nodes);
+
+        await Cluster.KillAsync(leader);
+        await RunCronAsync([.. nodes.Where(node => node != leader)]);
+    }
+
+    private static string Line(string file, string start) => File.ReadLines(Path.Combine(Repository.Root, file))
+        .Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..];
+
+    // Returns the node on which the job ran. The others would wait out their minute, so they are ended.
+    private async Task<int> RunCronAsync(int[] nodes)
+    {
+        string line = Line("docs/exec.md", Schedule + "quorum ");
+        Assert.That(line, Does.Contain($"--leader {Name} "));
+        // Without the shell in between, nothing is left when the process is killed.
+        string[] words = [Program, .. line.Split(" && ")[0].Split(' ')];
+        NodeProcess[] jobs = [.. nodes.Select(node => Cluster.Node(node).Start(words))];
+        Task<CommandResult>[] ends = [.. jobs.Select(static job => job.WaitAsync(Wait.Bound))];
+        try
+        {
+            Task<CommandResult> end = await Task.WhenAny(ends);
+            CommandResult result = await end;
+            int node = nodes[Array.IndexOf(ends, end)];
+            Assert.That((result.ExitCode, result.Output, result.Error), Is.EqualTo((0, "", "")), "it runs, without mail");
+            CommandResult leaders = await QuorumCli.RunAsync(Cluster.Node(node), "leaders", Name);
+            Assert.That(leaders.Output, Does.Contain("node" + node.ToString(CultureInfo.InvariantCulture)));
+            Assert.That(ends.Count(static each => each.IsCompleted), Is.EqualTo(1), "it runs on one node");
+            return node;
+        }
+        finally
+        {
+            foreach (NodeProcess job in jobs)
+            {
+                await job.DisposeAsync();
+            }
+        }
+    }
+}
