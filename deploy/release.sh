@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Makes a folder with all that a release attaches, from the last commit: the packages for NuGet (deploy/pack.sh) with a
-# bill of materials for each in CycloneDX's format, the programs as files that need no .NET, these programs as .deb and
-# .rpm (deploy/packages.sh), and the SHA-256 sums of all. Everything is built twice, in different folders, and compared.
+# bill of materials for each in CycloneDX's format, the programs and libquorum.so.5 as files that need no .NET, these
+# files as .deb and .rpm (deploy/packages.sh), and the SHA-256 sums of all. Everything is built twice, in different
+# folders, and compared.
 #
 #   deploy/release.sh VERSION [DIRECTORY [PROJECT..]]    default: artifacts/release, all projects
 #
@@ -10,8 +11,8 @@
 # packages link to its pages and debuggers get the sources there (Source Link); without one, the symbols have the sources.
 # Needs git, unzip and what deploy/pack.sh and deploy/packages.sh need. Publishes nothing, and prints what is left to do.
 #
-# The libraries must be built with the packages on record (src/*/packages.lock.json). Some of them belong to the .NET
-# SDK: with another version of it, restore without --locked-mode and commit the change, or set QUORUM_UNLOCKED=1.
+# The libraries must be built with the packages on record (src/*/packages.lock.json), except those whose version the .NET
+# SDK chooses. QUORUM_UNLOCKED=1 leaves out that check. The SDK must be new enough: deploy/check-runtime.sh.
 set -euo pipefail
 fail() { echo "release: $*" >&2; exit 1; }
 
@@ -25,9 +26,10 @@ deploy/check-version.sh "$version" || fail "this version is taken"
 command -v unzip >/dev/null || fail "unzip is missing. Debian: apt-get install unzip"
 grep -qE "^## ${version//./\\.}( |\$)" CHANGELOG.md ||
     fail "CHANGELOG.md has no section '## $version': write it there, or rename '## Unreleased', and commit that"
+deploy/check-runtime.sh || fail "no release is made with this SDK"
 origin=$PWD commit=$(git rev-parse HEAD)
 url=${QUORUM_REPOSITORY_URL:-$(sed -n 's|.*<QuorumRepositoryUrl[^>]*>\([^<]*\)<.*|\1|p' Directory.Build.props)}
-(($#)) || set -- Quorum.Managed{.Protocol,.Ipc,,.Hosting,.AspNetCore,.OpenTelemetry,.Testing,.Gateway,.Cli}
+(($#)) || set -- Quorum.Managed{.Protocol,.Ipc,,.Hosting,.AspNetCore,.OpenTelemetry,.Testing,.Gateway,.Cli,.Native}
 export CI=true QuorumVersion=$version QuorumRepositoryUrl=$url SOURCE_DATE_EPOCH
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 [[ -n $url ]] || export EmbedAllSources=true
@@ -35,29 +37,57 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+# libquorum.so.5 is no NuGet package.
+packed=()
+for project; do [[ $project == *.Native ]] || packed+=("$project"); done
+# What this machine can compile for, as in deploy/pack.sh.
+platforms=(linux-x64)
+if [[ $(uname -m) == aarch64 ]]; then
+    platforms=(linux-arm64)
+elif command -v aarch64-linux-gnu-gcc >/dev/null; then
+    platforms+=(linux-arm64)
+elif [[ " $* " == *" Quorum.Managed.Native "* ]]; then
+    echo "release: no files for linux-arm64: gcc-aarch64-linux-gnu is missing" >&2
+fi
+
+# A restore rewrites a record that is stale. Its --locked-mode would fail with each monthly SDK.
+check_records() { # PROJECT..
+    local project record sdk='/"\(runtime\.[^"]*\)\?Microsoft\.\(NET\.ILLink\.Tasks\|DotNet\.ILCompiler\)": {/,/}/d'
+    for project; do dotnet restore "src/$project" -v quiet -nologo || fail "the packages of $project cannot be had"; done
+    for record in src/*/packages.lock.json; do
+        diff <(git show "HEAD:$record" | sed "$sdk") <(sed "$sdk" "$record") >&2 ||
+            fail "$record does not have the packages that would be used: run dotnet restore, and commit the file"
+    done
+}
+
 build() { # SOURCE TARGET PROJECT..
-    local target=$2 programs=$1/artifacts/programs project package platform
+    local target=$2 programs=$1/artifacts/programs project platform folder file
     git clone --quiet "$origin" "$1"
     cd "$1"
     [[ -z $url ]] || git remote set-url origin "$url.git"
     mkdir -p "$target"
     shift 2
-    for project; do
-        [[ -n ${QUORUM_UNLOCKED-} || ! -e src/$project/packages.lock.json ]] ||
-            dotnet restore "src/$project" --locked-mode -v quiet -nologo ||
-            fail "$project would be built with other packages than those on record (src/$project/packages.lock.json)"
-    done
-    deploy/pack.sh "$target" "$@"
-    # A package of the command holds the static file, for each platform that this machine can compile for.
-    for package in "$target"/Quorum.Managed.Cli.linux-*".$version.nupkg"; do
-        [[ -e $package ]] || continue
-        platform=${package##*/Quorum.Managed.Cli.} platform=${platform%".$version.nupkg"}
-        mkdir -p "$programs/$platform"
-        unzip -p "$package" "tools/*/quorum" >"$programs/$platform/quorum"
-        install "$programs/$platform/quorum" "$target/quorum-$version-$platform"
-        [[ " $* " == *" Quorum.Managed.Gateway "* ]] || continue
-        deploy/build-gateway.sh "$programs/$platform" "$platform"
-        install "$programs/$platform/quorum-gateway" "$target/quorum-gateway-$version-$platform"
+    [[ -n ${QUORUM_UNLOCKED-} ]] || check_records "$@"
+    ((${#packed[@]} == 0)) || deploy/pack.sh "$target" "${packed[@]}"
+    for platform in "${platforms[@]}"; do
+        folder=$programs/$platform
+        for project; do
+            case $project in
+            *.Cli) # Its package for a platform holds the static file.
+                mkdir -p "$folder"
+                unzip -p "$target/$project.$platform.$version.nupkg" "tools/*/quorum" >"$folder/quorum"
+                ;;
+            *.Gateway) deploy/build-gateway.sh "$folder" "$platform" ;;
+            *.Native) deploy/libquorum.sh "$folder" "$platform" ;;
+            esac
+        done
+        [[ -d $folder ]] || continue
+        for file in "$folder"/*; do
+            # The pages promise glibc 2.34, as RHEL 9 has it.
+            ! grep -aoE 'GLIBC_2\.(3[5-9]|[4-9][0-9])' "$file" >&2 ||
+                fail "${file##*/} would need a newer glibc than 2.34: make the release on an older system"
+            install "$file" "$target/${file##*/}-$version-$platform"
+        done
         QUORUM_PROGRAMS=$programs deploy/packages.sh "$target" "$platform"
     done
 }
@@ -75,6 +105,8 @@ for project; do
         -fn "$project.$version.cdx.json" -F Json \
         --set-name "$project" --set-version "$version" --set-type "$kind" >"$work/sbom.log" 2>&1 ||
         { cat "$work/sbom.log" >&2; fail "no bill of materials of $project"; }
+done
+for project in "${packed[@]}"; do
     unzip -p "$target/$project.$version.nupkg" "$project.nuspec" | grep -qF "commit=\"$commit\"" ||
         fail "$project.$version.nupkg does not name the commit $commit"
 done

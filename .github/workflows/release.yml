@@ -1,5 +1,5 @@
-# Makes the release of a tag vVERSION, attaches its files to the tag, and publishes the NuGet packages. See
-# CONTRIBUTING.md: this has never run.
+# Makes the release of a tag vVERSION, attaches its files to the tag, and publishes the NuGet packages. After a failure,
+# run it again. See CONTRIBUTING.md: this has never run.
 name: Release
 on:
   push:
@@ -7,25 +7,25 @@ on:
 permissions: {}
 jobs:
   release:
-    runs-on: ubuntu-22.04 # The gateway runs with the C library of this release, and with newer ones.
+    runs-on: ubuntu-24.04 # deploy/release.sh checks that the programs still run with the C library of RHEL 9.
     timeout-minutes: 90
     permissions:
       contents: write # the files of the tag
       id-token: write # attestations and trusted publishing
       attestations: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - run: sudo apt-get update && sudo apt-get install -y clang lld rpm gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-      - run: deploy/release.sh "${GITHUB_REF_NAME#v}" release
-      - uses: actions/attest-build-provenance@v2
+      - run: deploy/release.sh "${GITHUB_REF_NAME#v}" artifacts/release
+      - uses: actions/attest-build-provenance@v3
         with:
-          subject-checksums: release/SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --title "$GITHUB_REF_NAME" --notes "See CHANGELOG.md." release/*
+          subject-checksums: artifacts/release/SHA256SUMS
+      - run: deploy/attach.sh "$GITHUB_REF_NAME" artifacts/release artifacts/published
         env:
           GH_TOKEN: ${{ github.token }}
       # A key that is valid for an hour, for this workflow of this repository: nuget.org calls it trusted publishing.
@@ -33,6 +33,7 @@ jobs:
         id: nuget
         with:
           user: ${{ vars.NUGET_USER }}
-      - run: dotnet nuget push 'release/*.nupkg' --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
+      # The files of the tag, which an earlier run may have built.
+      - run: dotnet nuget push 'artifacts/published/*.nupkg' --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
         env:
           KEY: ${{ steps.nuget.outputs.NUGET_API_KEY }}

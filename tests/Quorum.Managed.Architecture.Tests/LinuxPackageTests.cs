@@ -8,54 +8,99 @@ namespace Quorum.Managed.Architecture.Tests;
 [NonParallelizable]
 public sealed class LinuxPackageTests
 {
-    // What an administrator does, in a root directory that shows this machine's files and keeps each change for itself.
-    private const string Life =
+    // A root directory that shows this machine's files and keeps each change for itself. systemd does not run there:
+    // stand-ins print what it would be asked for.
+    private const string Node =
         """
         set -eu
+        exec 2>&1
         mount -t tmpfs packages "$1"
         mkdir "$1/changes" "$1/work" "$1/root"
-        mount -t overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" packages "$1/root"
-        mount -t proc proc "$1/root/proc"
-        mkdir "$1/root/new"
-        cp "$2"/*.deb "$1/root/new"
-        node() { chroot "$1/root" env PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "${@:2}"; }
-        # systemd does not run here. These print what it would be asked for.
-        mkdir -p "$1/root/run/systemd/system" "$1/root/usr/local/bin"
-        for program in systemctl systemd-tmpfiles; do
-            printf '#!/bin/sh\necho "%s $*"\n' $program >"$1/root/usr/local/bin/$program"
-            chmod +x "$1/root/usr/local/bin/$program"
-        done
-        node "$1" sh -c 'dpkg --no-triggers -i /new/*.deb'
-        node "$1" sh -c 'dpkg --no-triggers -i /new/*.deb && rm -r /new'
-        echo "installed twice"
-        node "$1" quorum demo --speed 100
-        node "$1" quorum-gateway --version
-        node "$1" /usr/lib/ocf/resource.d/quorum/leader meta-data | grep '<resource-agent'
-        node "$1" sh -c 'zcat /usr/share/man/man1/quorum-exec.1.gz' | head -n 1
-        node "$1" bash -c '. /usr/share/bash-completion/completions/quorum && complete -p quorum'
-        grep -h ^ExecStart= "$1"/root/usr/lib/systemd/system/quorum-*.service
+        root=$1/root
+        mount -t overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" packages "$root"
+        mount -t proc proc "$root/proc"
+        mkdir -p "$root"/{new,run/systemd/system,run/resource-agents,var/lib/pacemaker/cib}
+        cp "$2"/* "$root/new"
+        node() { chroot "$root" env PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"; }
+        stand_in() { rm -f "$root$1"; printf '#!/bin/sh\n%s\n' "$2" >"$root$1"; chmod +x "$root$1"; }
+        systemd() { for name in systemctl systemd-tmpfiles; do stand_in /usr/bin/$name "echo $name \$*; exit $1"; done; }
+        if [[ $3 == deb ]]; then
+            install() { node sh -c 'dpkg --no-triggers -i /new/*.deb'; }
+            remove() { node dpkg --no-triggers --purge "$@"; }
+        else
+            install() { node sh -c 'rpm -U --nodeps --replacepkgs /new/*.rpm'; }
+            remove() { node rpm -e "$@"; }
+        fi
+        systemd 0
 
-        mkdir -p "$1/root/run/resource-agents"
-        touch "$1/root/run/resource-agents/quorum-leader-db"
-        node "$1" dpkg --no-triggers -r quorum-managed 2>&1 || echo "removal refused where it leads"
-        rm "$1/root/run/resource-agents/quorum-leader-db"
-        mkdir -p "$1/root/var/lib/pacemaker/cib"
-        echo '<primitive class="ocf" id="db" provider="quorum" type="leader"/>' >"$1/root/var/lib/pacemaker/cib/cib.xml"
-        node "$1" dpkg --no-triggers -r quorum-managed 2>&1 || echo "removal refused where another node leads"
-        rm "$1/root/var/lib/pacemaker/cib/cib.xml"
-        node "$1" dpkg --no-triggers -r quorum-managed quorum-gateway
+        """;
+
+    private const string Life =
+        """
+        install
+        install
+        rm -r "$root/new"
+        echo "installed twice"
+        node quorum demo --speed 100
+        node quorum-gateway --version
+        node /usr/lib/ocf/resource.d/quorum/leader meta-data | grep '<resource-agent'
+        node sh -c 'zcat /usr/share/man/man1/quorum-exec.1.gz' | head -n 1
+        node bash -c '. /usr/share/bash-completion/completions/quorum && complete -p quorum'
+        grep -h ^ExecStart= "$root"/usr/lib/systemd/system/quorum-*.service
+        remove quorum-managed quorum-gateway quorum-managed-libquorum
         cd "$1/changes"
         find . -path ./var/lib/dpkg -prune -o -name '*quorum*' -printf 'left: %p\n'
         """;
 
+    // Pacemaker fences a node that has a resource to check or to stop, and no agent.
+    private const string Guard =
+        """
+        try() { install >/dev/null; remove quorum-managed >/dev/null 2>&1 && echo "$1: removed" || echo "$1: refused"; }
+        cib=$root/var/lib/pacemaker/cib/cib.xml
+        echo '<primitive class="ocf" id="db" provider="quorum" type="leader"/>' >"$cib"
+        stand_in /usr/sbin/pacemakerd ''
+        stand_in /usr/bin/dpkg-query 'echo install'
+        try "stopped"
+        stand_in /usr/bin/dpkg-query 'echo deinstall'
+        try "removed together"
+        rm "$root/usr/sbin/pacemakerd"
+        touch "$root/run/resource-agents/quorum-leader-db"
+        try "gone"
+        printf pacemakerd >"$root/proc/1/comm"
+        rm "$root/run/resource-agents/quorum-leader-db"
+        try "another node leads"
+        echo >"$cib"
+        touch "$root/run/resource-agents/quorum-leader-db"
+        try "leads"
+        rm "$root/run/resource-agents/quorum-leader-db"
+        try "no resource"
+        """;
+
+    // As needrestart reads them. A binary that an upgrade has replaced has the name of the package manager's copy.
+    private const string Restarts =
+        """
+        install >/dev/null
+        node perl -e '
+            our %nrconf;
+            do $_ for </etc/needrestart/conf.d/quorum*.conf>;
+            for $name (@ARGV) {
+                @rules = (@{$nrconf{blacklist}}, @{$nrconf{blacklist_mappings}}, keys %{$nrconf{override_rc}});
+                print "restarts $name\n" unless grep { $name =~ /$_/ } @rules;
+            }' /usr/bin/quorum{,.dpkg-new,-gateway,tool} /usr/lib/{quorum-managed,x86_64-linux-gnu}/libquorum.so.5 \
+            quorum-{exec@a,leader@a,notify@a,gateway}.service ssh.service
+        """;
+
+    private const string Version = "9.8.7-rc-1";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private string _folder = null!;
+    private string? _standIns;
 
     [OneTimeSetUp]
     public void CreateFolder()
     {
-        string[] missing = [.. ((string[])["dpkg-deb", "rpmbuild"]).Where(static name => !Corosync.IsInstalled(name))];
+        string[] missing = [.. ((string[])["dpkg-deb", "rpmbuild", "gcc"]).Where(static name => !Corosync.IsInstalled(name))];
         Requirement.Check(
             missing.Length > 0 ? $"{string.Join(" and ", missing)} not installed" : null, Assert.Ignore, Assert.Fail);
         _folder = Directory.CreateTempSubdirectory("quorum-linux-").FullName;
@@ -76,40 +121,93 @@ public sealed class LinuxPackageTests
         string? command = Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND");
         string? gateway = Environment.GetEnvironmentVariable("QUORUM_TEST_GATEWAY");
         Requirement.Check(
-            Environment.UserName != "root" ? "this needs root"
-            : string.IsNullOrEmpty(command) || string.IsNullOrEmpty(gateway)
+            string.IsNullOrEmpty(command) || string.IsNullOrEmpty(gateway)
                 ? "QUORUM_TEST_COMMAND and QUORUM_TEST_GATEWAY name no programs, as tests/run.sh does"
                 : null,
             Assert.Ignore,
             Assert.Fail);
-        string packages = await MakeAsync("real", command!, gateway!);
-        string mount = Directory.CreateDirectory(Path.Combine(_folder, "mount")).FullName;
-        string output = await RunAsync(
-            "unshare", "--mount", "--propagation", "private", "bash", "-c", Life, "life", mount, packages);
+        string output = await OnNodeAsync(await MakeAsync("real", command!, gateway!), "deb", Life);
         string[] parts = output.Split("installed twice");
         Assert.That(parts[0], Does.Contain("systemctl daemon-reload"));
         Assert.That(
             parts[0], Does.Not.Match("systemctl .*(start|stop|enable|disable)"), "an upgrade leaves alone what runs");
-        Assert.That(parts[1], Does.Contain("systemctl --quiet disable --now quorum-gateway.service"));
+        Assert.That(parts[1], Does.Match("stop quorum-gateway.service\n.*disable quorum-gateway.service"));
         Assert.That(output, Does.Contain("quorum: not quorate"), "the demonstration");
         Assert.That(output, Does.Contain("""<resource-agent name="leader" """));
         Assert.That(output, Does.Contain("complete -F _quorum quorum"));
         Assert.That(output, Does.Contain("ExecStart=/usr/bin/quorum exec "));
+        Assert.That(output, Does.Contain("ExecStart=/usr/bin/quorum exec --restart --leader %i "));
         Assert.That(output, Does.Contain("ExecStart=/usr/bin/quorum-gateway "));
         Assert.That(output, Does.Not.Contain("/usr/local/bin/quorum"));
-        // Pacemaker fences a node that has a resource to check or to stop, and no agent.
-        Assert.That(output, Does.Contain("removal refused where it leads"));
-        Assert.That(output, Does.Contain("removal refused where another node leads"));
         Assert.That(output, Does.Not.Contain("left:"));
+    }
+
+    [Test]
+    public async Task Packages_are_installed_and_removed_where_systemd_fails([Values("deb", "rpm")] string format)
+    {
+        string output = await OnNodeAsync(
+            await StandInsAsync(), format, "systemd 1; install; install; remove quorum-managed quorum-gateway");
+        // rpm reports a failed script after the installation, and succeeds.
+        Assert.That(output, Does.Contain("systemctl daemon-reload").And.Not.Contain("scriptlet failed"));
+    }
+
+    [Test]
+    public async Task Agent_stays_as_long_as_Pacemaker_may_need_it([Values("deb", "rpm")] string format)
+    {
+        string output = await OnNodeAsync(await StandInsAsync(), format, Guard);
+        Assert.That(
+            output.Split('\n').Where(static line => line.Split(": ") is [_, "refused" or "removed"]),
+            Is.EqualTo((string[])
+            [
+                "stopped: refused", "removed together: removed", "gone: removed", "another node leads: refused",
+                "leads: refused", "no resource: removed",
+            ]),
+            output);
+    }
+
+    [Test]
+    public async Task Needrestart_leaves_our_programs_alone_and_no_others() => Assert.That(
+        await OnNodeAsync(await StandInsAsync(), "deb", Restarts),
+        Is.EqualTo(
+            "restarts /usr/bin/quorumtool\nrestarts /usr/lib/x86_64-linux-gnu/libquorum.so.5\nrestarts ssh.service\n"));
+
+    [Test]
+    public async Task No_package_manager_takes_our_libquorum_for_that_of_corosync()
+    {
+        string packages = await StandInsAsync();
+        string deb = Directory.GetFiles(packages, "quorum-managed-libquorum*.deb").Single();
+        string rpm = Directory.GetFiles(packages, "quorum-managed-libquorum*.rpm").Single();
+        Assert.That(
+            await RunAsync("bash", "-c", $"dpkg-deb --ctrl-tarfile {deb} | tar t"),
+            Is.EqualTo("./\n./conffiles\n./control\n./md5sums\n"),
+            "no shlibs, no trigger of ldconfig, no script");
+        Assert.That(await RunAsync("dpkg-deb", "--field", deb), Does.Not.Match("Provides|Replaces"));
+        string provides = await RunAsync("rpm", "-qp", "--provides", "--scripts", rpm);
+        // The package itself requires config().
+        Assert.That(provides, Does.Contain("config(quorum-managed-libquorum)").And.Not.Match("libquorum.so|ldconfig"));
+        Assert.That(
+            (await RunAsync("rpm", "-qpl", rpm) + await RunAsync("dpkg-deb", "--contents", deb)).Split('\n')
+                .Where(static line => line.Contains(".so", StringComparison.Ordinal)),
+            Has.Exactly(2).Items.And.All.EndsWith("/usr/lib/quorum-managed/libquorum.so.5"));
+    }
+
+    // GitHub renames a file with a tilde, and its checksum is then not found.
+    [Test]
+    public async Task Prerelease_comes_before_its_release_and_its_files_have_no_tilde()
+    {
+        string packages = await StandInsAsync();
+        Assert.That(Directory.GetFiles(packages).Select(Path.GetFileName), Has.All.Contain(Version));
+        string deb = Directory.GetFiles(packages, "quorum-gateway*.deb").Single();
+        Assert.That(await RunAsync("dpkg-deb", "--field", deb, "Version"), Is.EqualTo("9.8.7~rc.1\n"));
     }
 
     [Test]
     public async Task Packages_have_the_same_bytes_each_time_and_the_command_needs_no_other_package()
     {
-        string first = await MakeAsync("first", "/bin/true", "/bin/true");
+        string first = await StandInsAsync();
         string second = await MakeAsync("second", "/bin/true", "/bin/true");
-        Assert.That(Sums(first), Has.Length.EqualTo(4).And.EqualTo(Sums(second)));
-        string deb = Directory.GetFiles(first, "quorum-managed*.deb").Single();
+        Assert.That(Sums(first), Has.Length.EqualTo(6).And.EqualTo(Sums(second)));
+        string deb = Directory.GetFiles(first, "quorum-managed_*.deb").Single();
         Assert.That((await RunAsync("dpkg-deb", "--field", deb, "Depends")).Trim(), Is.Empty);
     }
 
@@ -123,7 +221,7 @@ public sealed class LinuxPackageTests
             Assert.Ignore($"{program} is not installed");
         }
 
-        string packages = await MakeAsync(program, "/bin/true", "/bin/true");
+        string packages = await StandInsAsync();
         await using NodeProcess process = NodeProcess.Start(
             ["bash", "-c", $"{program} {options} {packages}/{files}"], [], keepOutput: true);
         CommandResult result = await process.WaitAsync(Patience);
@@ -151,6 +249,19 @@ public sealed class LinuxPackageTests
         return result.Output;
     }
 
+    // Packages of stand-ins for the programs.
+    private async Task<string> StandInsAsync() => _standIns ??= await MakeAsync("stand-ins", "/bin/true", "/bin/true");
+
+    // The node has its own processes, because other tests run Pacemaker.
+    private async Task<string> OnNodeAsync(string packages, string format, string script)
+    {
+        Requirement.Check(Environment.UserName != "root" ? "this needs root" : null, Assert.Ignore, Assert.Fail);
+        string mount = Directory.CreateDirectory(Path.Combine(_folder, "mount")).FullName;
+        return await RunAsync(
+            "unshare", "--mount", "--propagation", "private", "--pid", "--fork",
+            "bash", "-c", Node + script, "node", mount, packages, format);
+    }
+
     private async Task<string> MakeAsync(string name, string command, string gateway)
     {
         string target = Path.Combine(_folder, name);
@@ -158,8 +269,12 @@ public sealed class LinuxPackageTests
             Path.Combine(_folder, name + "-programs", RuntimeInformation.RuntimeIdentifier)).FullName;
         File.Copy(command, Path.Combine(programs, "quorum"));
         File.Copy(gateway, Path.Combine(programs, "quorum-gateway"));
+        // rpm finds what a library provides by this name.
         await RunAsync(
-            "env", $"QUORUM_PROGRAMS={Path.GetDirectoryName(programs)}",
+            "gcc", "-shared", "-s", "-Wl,-soname,libquorum.so.5,--no-as-needed", "-x", "c", "/dev/null", "-lc",
+            "-o", Path.Combine(programs, "libquorum.so.5"));
+        await RunAsync(
+            "env", $"QUORUM_PROGRAMS={Path.GetDirectoryName(programs)}", $"QuorumVersion={Version}",
             "bash", Path.Combine(Repository.Root, "deploy/packages.sh"), target);
         return target;
     }

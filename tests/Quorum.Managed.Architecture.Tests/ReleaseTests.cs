@@ -32,12 +32,10 @@ public sealed class ReleaseTests
         _source = Path.Combine(_folder, "source");
         await RunAsync("git", "clone", "--quiet", Repository.Root, _source);
         await File.AppendAllTextAsync(Path.Combine(_source, "CHANGELOG.md"), $"\n## {Version}\n");
-        await RunAsync(
-            "git", "-C", _source, "-c", "user.name=test", "-c", "user.email=test@example.com",
-            "commit", "--quiet", "--all", "--message", "Release notes");
+        // The record is that of an older .NET SDK, as it is a month after each commit.
+        await ChangeRecordAsync(_source, "Microsoft.NET.ILLink.Tasks");
         _output = await RunAsync(
-            // The .NET SDK of this machine may be another one.
-            "env", $"QUORUM_REPOSITORY_URL={Url}", "QUORUM_UNLOCKED=1",
+            "env", $"QUORUM_REPOSITORY_URL={Url}",
             "bash", Path.Combine(_source, "deploy/release.sh"), Version, Release, Id);
     }
 
@@ -144,14 +142,97 @@ public sealed class ReleaseTests
         Assert.That(Directory.Exists(target), Is.False);
     }
 
+    [Test]
+    public async Task Other_package_than_the_one_on_record_is_refused()
+    {
+        string source = Path.Combine(_folder, "stale");
+        await RunAsync("git", "clone", "--quiet", _source, source);
+        await ChangeRecordAsync(source, "Meziantou.Analyzer");
+        CommandResult result = await TryAsync(
+            "bash", Path.Combine(source, "deploy/release.sh"), Version, Path.Combine(_folder, "of-stale"), Id);
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+        Assert.That(result.Error, Does.Contain("packages.lock.json does not have the packages that would be used"));
+    }
+
+    [TestCase("10.0.0")]
+    [TestCase("10.0.9")]
+    [TestCase("10.0.0-rc.2.25502.107")]
+    public async Task Runtime_that_may_lose_a_work_item_is_refused_for_a_release_and_named_in_other_builds(string runtime)
+    {
+        string path = await StandInAsync("dotnet", "echo " + runtime);
+        string target = Path.Combine(_folder, "refused");
+        CommandResult release = await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target);
+        Assert.That((release.ExitCode, Directory.Exists(target)), Is.EqualTo((1, false)));
+        Assert.That(release.Error, Does.Contain($"this SDK has .NET {runtime}.").And.Contain("no release is made"));
+        CommandResult build = await TryAsync("env", path, Path.Combine(_source, "deploy/check-runtime.sh"), "--warn");
+        Assert.That(build.ExitCode, Is.Zero);
+        Assert.That(build.Error, Does.StartWith("runtime: warning: "));
+    }
+
+    // The stand-in for GitHub keeps a release in a folder, and fails once in the middle of an upload.
+    [Test]
+    public async Task Attaching_can_be_repeated_after_a_failure_and_never_changes_a_published_release()
+    {
+        string hub = Path.Combine(_folder, "hub");
+        string path = await StandInAsync(
+            "gh",
+            $$"""
+            set -e
+            case $2 in
+            create) mkdir '{{hub}}' '{{hub}}/files'; echo "$*" >'{{hub}}/made'; echo true >'{{hub}}/draft' ;;
+            view) cat '{{hub}}/draft' ;;
+            upload) shift 4; cp "$1" '{{hub}}/files'; mkdir '{{hub}}/failed' && exit 1; cp "$@" '{{hub}}/files' ;;
+            download) mkdir -p "$5"; cp '{{hub}}'/files/* "$5" ;;
+            edit) echo false >'{{hub}}/draft' ;;
+            esac
+            """);
+        string[] attach = ["env", path, Path.Combine(_source, "deploy/attach.sh"), "v" + Version];
+        string published = Path.Combine(_folder, "published");
+        Assert.That((await TryAsync([.. attach, Release, published])).ExitCode, Is.Not.Zero);
+        Assert.That(await File.ReadAllTextAsync(hub + "/draft"), Is.EqualTo("true\n"));
+        await RunAsync([.. attach, Release, published]);
+        Assert.That(await File.ReadAllTextAsync(hub + "/draft"), Is.EqualTo("false\n"));
+        Assert.That(await File.ReadAllTextAsync(hub + "/made"), Does.Contain("--prerelease=true"));
+
+        string later = Directory.CreateDirectory(Path.Combine(_folder, "later")).FullName;
+        await RunAsync("bash", "-c", $"cd '{later}' && echo other >{Id}.{Version}.nupkg && sha256sum *g >SHA256SUMS");
+        await RunAsync([.. attach, later, published]);
+        await RunAsync("diff", "-r", Release, published);
+    }
+
+    // Puts another version of a package on record, and commits all changes.
+    private static async Task ChangeRecordAsync(string source, string package)
+    {
+        await RunAsync(
+            "sed", "-i", "-E", $"/\"{package}\": [{{]/,/[}}]/ s/[0-9]+\\.[0-9]+\\.[0-9]+/1.0.0/",
+            Path.Combine(source, "src", Id, "packages.lock.json"));
+        await RunAsync(
+            "git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@example.com",
+            "commit", "--quiet", "--all", "--message", "Release");
+    }
+
+    // Returns the setting of PATH with which the stand-in is found.
+    private async Task<string> StandInAsync(string program, string script)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "stand-in-" + program)).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, program), $"#!/bin/sh\n{script}\n");
+        await RunAsync("chmod", "+x", Path.Combine(folder, program));
+        return $"PATH={folder}:{Environment.GetEnvironmentVariable("PATH")}";
+    }
+
     private static async Task<string> RunAsync(params string[] command)
+    {
+        CommandResult result = await TryAsync(command);
+        Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
+        return result.Output;
+    }
+
+    private static async Task<CommandResult> TryAsync(params string[] command)
     {
         // The build that these tests belong to has run the analyzers.
         await using NodeProcess process =
             NodeProcess.Start(command, [new("RunAnalyzers", "false")], keepOutput: true);
         process.CloseInput();
-        CommandResult result = await process.WaitAsync(Patience);
-        Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
-        return result.Output;
+        return await process.WaitAsync(Patience);
     }
 }
