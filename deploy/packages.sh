@@ -113,6 +113,8 @@ describe() { # NAME PLATFORM
 may. It needs none of corosync's libraries. The package also has the resource agent ocf:quorum:leader for Pacemaker."
         removal=$(keep_agent)
         intended="statically-linked-binary [usr/bin/quorum]
+# It is a program. It has a soname only so that the linker writes no path into it.
+shared-library-is-executable 0755 [usr/bin/quorum]
 # A target would wait for these units, and so the boot would wait for quorum.
 systemd-service-file-refers-to-unusual-wantedby-target corosync.service *"
         ;;

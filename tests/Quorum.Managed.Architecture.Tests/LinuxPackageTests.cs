@@ -19,6 +19,8 @@ public sealed class LinuxPackageTests
         root=$1/root
         mount -t overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" packages "$root"
         mount -t proc proc "$root/proc"
+        touch "$root/dev/null"
+        mount --bind /dev/null "$root/dev/null"
         mkdir -p "$root"/{new,run/systemd/system,run/resource-agents,var/lib/pacemaker/cib}
         cp "$2"/* "$root/new"
         node() { chroot "$root" env PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"; }
@@ -55,7 +57,9 @@ public sealed class LinuxPackageTests
     // Pacemaker fences a node that has a resource to check or to stop, and no agent.
     private const string Guard =
         """
-        try() { install >/dev/null; remove quorum-managed >/dev/null 2>&1 && echo "$1: removed" || echo "$1: refused"; }
+        rm "$root"/new/quorum-{gateway,managed-libquorum}*
+        install
+        try() { if remove quorum-managed; then echo "$1: removed"; install; else echo "$1: refused"; fi; }
         cib=$root/var/lib/pacemaker/cib/cib.xml
         echo '<primitive class="ocf" id="db" provider="quorum" type="leader"/>' >"$cib"
         stand_in /usr/sbin/pacemakerd ''
