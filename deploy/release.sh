@@ -53,7 +53,10 @@ fi
 # A restore rewrites a record that is stale. Its --locked-mode would fail with each monthly SDK.
 check_records() { # PROJECT..
     local project record sdk='/"\(runtime\.[^"]*\)\?Microsoft\.\(NET\.ILLink\.Tasks\|DotNet\.ILCompiler\)": {/,/}/d'
-    for project; do dotnet restore "src/$project" -v quiet -nologo || fail "the packages of $project cannot be had"; done
+    for project; do
+        # The records have the version of Directory.Build.props, which a pre-release does not.
+        env -u QuorumVersion dotnet restore "src/$project" -v quiet -nologo || fail "$project cannot be restored"
+    done
     for record in src/*/packages.lock.json; do
         diff <(git show "HEAD:$record" | sed "$sdk") <(sed "$sdk" "$record") >&2 ||
             fail "$record does not have the packages that would be used: run dotnet restore, and commit the file"
