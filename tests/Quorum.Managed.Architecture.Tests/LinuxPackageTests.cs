@@ -25,7 +25,7 @@ public sealed class LinuxPackageTests
         cp "$2"/* "$root/new"
         node() { chroot "$root" env PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"; }
         stand_in() { rm -f "$root$1"; printf '#!/bin/sh\n%s\n' "$2" >"$root$1"; chmod +x "$root$1"; }
-        systemd() { for name in systemctl systemd-tmpfiles; do stand_in /usr/bin/$name "echo $name \$*; exit $1"; done; }
+        systemd() { for p in systemctl systemd-tmpfiles; do stand_in /usr/bin/$p "echo $p \$*; exit $1"; done; }
         if [[ $3 == deb ]]; then
             install() { node sh -c 'dpkg --no-triggers -i /new/*.deb'; }
             remove() { node dpkg --no-triggers --purge "$@"; }
@@ -104,7 +104,8 @@ public sealed class LinuxPackageTests
     [OneTimeSetUp]
     public void CreateFolder()
     {
-        string[] missing = [.. ((string[])["dpkg-deb", "rpmbuild", "gcc"]).Where(static name => !Corosync.IsInstalled(name))];
+        string[] missing =
+            [.. ((string[])["dpkg-deb", "rpmbuild", "gcc"]).Where(static name => !Corosync.IsInstalled(name))];
         Requirement.Check(
             missing.Length > 0 ? $"{string.Join(" and ", missing)} not installed" : null, Assert.Ignore, Assert.Fail);
         _folder = Directory.CreateTempSubdirectory("quorum-linux-").FullName;

@@ -157,11 +157,12 @@ public sealed class ReleaseTests
     [TestCase("10.0.0")]
     [TestCase("10.0.9")]
     [TestCase("10.0.0-rc.2.25502.107")]
-    public async Task Runtime_that_may_lose_a_work_item_is_refused_for_a_release_and_named_in_other_builds(string runtime)
+    public async Task Runtime_that_may_lose_a_work_item_stops_a_release_and_is_named_in_other_builds(string runtime)
     {
         string path = await StandInAsync("dotnet", "echo " + runtime);
         string target = Path.Combine(_folder, "refused");
-        CommandResult release = await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target);
+        CommandResult release =
+            await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target);
         Assert.That((release.ExitCode, Directory.Exists(target)), Is.EqualTo((1, false)));
         Assert.That(release.Error, Does.Contain($"this SDK has .NET {runtime}.").And.Contain("no release is made"));
         CommandResult build = await TryAsync("env", path, Path.Combine(_source, "deploy/check-runtime.sh"), "--warn");

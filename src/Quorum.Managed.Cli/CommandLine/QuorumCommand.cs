@@ -132,8 +132,8 @@ internal static class QuorumCommand
             ProcessTerminationTimeout = null,
         };
         int exitCode = await result.InvokeAsync(configuration, cancellationToken);
-        return text.GetStringBuilder().Length > 0
-            && host.TryWrite(output => output.Write(OptionsFirst(text.ToString(), args)), CommandHost.NoLimit) is { } lost
+        string help = OptionsFirst(text.ToString(), args);
+        return help.Length > 0 && host.TryWrite(output => output.Write(help), CommandHost.NoLimit) is { } lost
             ? throw lost
             : exitCode;
     }

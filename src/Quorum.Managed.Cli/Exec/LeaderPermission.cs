@@ -30,8 +30,8 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     public override Moment ConfirmedAt => _now;
 
-    // If Pacemaker chooses the leader, nobody else acts before this process has let go. Even so, an exec that hangs must
-    // not keep the others waiting until this node is fenced.
+    // If Pacemaker chooses the leader, nobody else acts before this process has let go. Even so, an exec that hangs
+    // must not keep the others waiting until this node is fenced.
     public override RunTime RunTime => _end is { } end
         ? new RunTime(TermAt, end - KillTime)
         : new RunTime(_now + maxStaleness, RunTime.Never);

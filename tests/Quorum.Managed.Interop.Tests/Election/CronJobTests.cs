@@ -48,7 +48,7 @@ public sealed class CronJobTests : DefaultTimingFixture
             Task<CommandResult> end = await Task.WhenAny(ends);
             CommandResult result = await end;
             int node = nodes[Array.IndexOf(ends, end)];
-            Assert.That((result.ExitCode, result.Output, result.Error), Is.EqualTo((0, "", "")), "it runs, without mail");
+            Assert.That((result.ExitCode, result.Output, result.Error), Is.EqualTo((0, "", "")), "it runs quietly");
             CommandResult leaders = await QuorumCli.RunAsync(Cluster.Node(node), "leaders", Name);
             Assert.That(leaders.Output, Does.Contain("node" + node.ToString(CultureInfo.InvariantCulture)));
             Assert.That(ends.Count(static each => each.IsCompleted), Is.EqualTo(1), "it runs on one node");
