@@ -263,7 +263,7 @@ public sealed class LinuxPackageTests
         Requirement.Check(Environment.UserName != "root" ? "this needs root" : null, Assert.Ignore, Assert.Fail);
         string mount = Directory.CreateDirectory(Path.Combine(_folder, "mount")).FullName;
         return await RunAsync(
-            "unshare", "--mount", "--propagation", "private", "--pid", "--fork",
+            "unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child",
             "bash", "-c", Node + script, "node", mount, packages, format);
     }
 
