@@ -45,13 +45,5 @@ internal sealed record ListenAddress(string? SocketPath, IPEndPoint? EndPoint)
                 : throw new FormatException($"'{text}' is not an address to listen on: {Syntax}");
     }
 
-    // Returns why the gateway cannot listen. .NET's own message does not contain the address, and reports a missing
-    // directory as an address that cannot be assigned.
-    public static string WhyNot(IReadOnlyList<ListenAddress> addresses, SocketException error) =>
-        addresses.Select(static address => Path.GetDirectoryName(address.SocketPath))
-            .FirstOrDefault(static directory => directory is not null && !Directory.Exists(directory)) is { } missing
-            ? $"cannot listen: there is no directory {missing}"
-            : $"cannot listen: {error.Message} ({string.Join(", ", addresses)})";
-
     public override string ToString() => SocketPath is { } path ? UnixPrefix + path : "http://" + EndPoint;
 }

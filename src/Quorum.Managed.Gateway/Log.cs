@@ -11,10 +11,10 @@ internal static partial class Log
     [LoggerMessage(3, LogLevel.Warning, "This node is {State}")]
     public static partial void NotQuorate(this ILogger logger, string state);
 
-    [LoggerMessage(4, LogLevel.Warning, "No yes for the state file and the command: {State}")]
+    [LoggerMessage(4, LogLevel.Warning, "The state file and the command get \"not quorate\": {State}")]
     public static partial void NoLease(this ILogger logger, string state);
 
-    [LoggerMessage(5, LogLevel.Information, "The state file and the command have their yes")]
+    [LoggerMessage(5, LogLevel.Information, "The state file and the command get \"quorate\"")]
     public static partial void Leased(this ILogger logger);
 
     [LoggerMessage(6, LogLevel.Warning, "{Notice}")]
@@ -36,7 +36,7 @@ internal static partial class Log
     public static partial void HookKilled(this ILogger logger, TimeSpan limit);
 
     [LoggerMessage(106, LogLevel.Information, "Listening on {Address}")]
-    public static partial void Listening(this ILogger logger, string address);
+    public static partial void Listening(this ILogger logger, ListenAddress address);
 
     [LoggerMessage(
         107,
@@ -49,6 +49,15 @@ internal static partial class Log
 
     [LoggerMessage(109, LogLevel.Critical, "The gateway has failed and ends")]
     public static partial void Failed(this ILogger logger, Exception error);
+
+    [LoggerMessage(110, LogLevel.Error, "Cannot listen on {Address}, which is tried again each second: {Problem}")]
+    public static partial void NotListening(this ILogger logger, ListenAddress address, string problem);
+
+    [LoggerMessage(111, LogLevel.Warning, "This machine has no IPv6, so {Address} is served on IPv4 only")]
+    public static partial void NoIPv6(this ILogger logger, ListenAddress address);
+
+    [LoggerMessage(112, LogLevel.Warning, "The service manager's socket {Path} takes no messages: {Problem}")]
+    public static partial void ManagerNotReached(this ILogger logger, string path, string problem);
 }
 
 // Writes each log message as one line to standard error, without the time, because the journal adds its own. If
@@ -76,8 +85,12 @@ internal static class LogLines
             });
         }
 
-        logging.Services.Configure<ConsoleLoggerOptions>(
-            static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        logging.Services.Configure<ConsoleLoggerOptions>(static console =>
+        {
+            console.LogToStandardErrorThreshold = LogLevel.Trace;
+            // A log that nobody reads must not hold up the other outputs.
+            console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite;
+        });
         logging.SetMinimumLevel(LogLevel.Information);
         logging.AddFilter("Microsoft", LogLevel.Warning);
         // When too many clients are connected, Kestrel would log a line for each refused client, which would fill the

@@ -1,6 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Gateway.Tests;
@@ -20,24 +17,6 @@ public sealed class StartTests
 
     [TearDown]
     public void DeleteFolder() => Directory.Delete(_folder, recursive: true);
-
-    [Test]
-    public async Task Address_in_use_exits_2_and_leaves_not_and_no_keeper()
-    {
-        using TcpListener taken = new(IPAddress.Loopback, 0);
-        taken.Start();
-        for (int i = 0; i < Attempts; i++)
-        {
-            await File.WriteAllTextAsync(StateFile, "0\n");
-            await using NodeProcess gateway = Start("--listen", taken.LocalEndpoint.ToString()!);
-            CommandResult result = await gateway.WaitAsync(Wait.Bound);
-            Assert.That(result.ExitCode, Is.EqualTo(2), result.ToString());
-            Assert.That(
-                result.Error.Split('\n'), Has.Exactly(1).StartsWith("quorum-gateway: ").And.Contain("already in use"));
-            Assert.That(await File.ReadAllTextAsync(StateFile), Is.EqualTo("1\n"));
-            Assert.That(Processes(), Is.Empty, "a keeper is left");
-        }
-    }
 
     // The state file is written before the gateway listens.
     [Test]
@@ -108,20 +87,4 @@ public sealed class StartTests
         [GatewayProcess.Program, "--endpoint", "abstract:no-such-daemon", "--state-file", StateFile, .. arguments],
         [],
         keepOutput: true);
-
-    // The processes whose command line names the state file.
-    private string[] Processes() => [.. Directory.GetDirectories("/proc").Where(IsOurs)];
-
-    private bool IsOurs(string process)
-    {
-        try
-        {
-            return Encoding.UTF8.GetString(File.ReadAllBytes(Path.Combine(process, "cmdline")))
-                .Contains(StateFile, StringComparison.Ordinal);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
 }

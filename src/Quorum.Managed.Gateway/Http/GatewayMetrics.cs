@@ -7,7 +7,12 @@ namespace Quorum.Managed.Gateway;
 // The metrics, as Prometheus reads them. Each scrape fills a registry of its own: no series of a node that is gone
 // stays behind. The names that begin with ha_cluster_ are those of ha_cluster_exporter.
 internal sealed class GatewayMetrics(
-    Monitors monitors, Leaders leaders, ClusterPoller poller, PacemakerPoller pacemaker, ChangeHistory history)
+    Monitors monitors,
+    Leaders leaders,
+    ClusterPoller poller,
+    PacemakerPoller pacemaker,
+    ChangeHistory history,
+    OutputProblems outputs)
 {
     private const double Microseconds = 1_000_000;
 
@@ -47,6 +52,13 @@ internal sealed class GatewayMetrics(
         {
             Gauge(factory, "quorum_leader", "Whether this node leads in an election.", "election")
                 .WithLabels(election.Name).Set(leaders.LeadsHere(election) ? 1 : 0);
+        }
+
+        Gauge failed = Gauge(
+            factory, "quorum_output_failed", "Whether an address, a state file or the command does not work.", "output");
+        foreach ((string output, string? problem) in outputs.All)
+        {
+            failed.WithLabels(output).Set(problem is null ? 0 : 1);
         }
 
         FillLinks(factory, cluster);

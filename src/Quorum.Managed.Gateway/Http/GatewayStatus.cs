@@ -6,7 +6,12 @@ namespace Quorum.Managed.Gateway;
 
 // Writes the gateway's answers as JSON. Never rename a field, because users' programs read them. Thread-safe.
 internal sealed class GatewayStatus(
-    Monitors monitors, Leaders leaders, ClusterPoller poller, PacemakerPoller pacemaker, ChangeHistory history)
+    Monitors monitors,
+    Leaders leaders,
+    ClusterPoller poller,
+    PacemakerPoller pacemaker,
+    ChangeHistory history,
+    OutputProblems outputs)
 {
     private readonly DateTimeOffset _startedAt = DateTimeOffset.UtcNow;
 
@@ -26,6 +31,11 @@ internal sealed class GatewayStatus(
         json.WriteString("explanation", explanation?.Text);
         json.WriteNumber("votesToSpare", explanation?.VotesToSpare);
         json.WriteObjects("leaders", leaders.Elections, election => WriteLeader(json, election));
+        json.WriteObjects("outputs", outputs.All, output =>
+        {
+            json.WriteString("name", output.Output);
+            json.WriteString("error", output.Problem);
+        });
     });
 
     // The fields whose changes cause an event. Ages and measurements are left out. So are the texts of errors, because
@@ -34,7 +44,7 @@ internal sealed class GatewayStatus(
     {
         PolledCluster cluster = poller.Latest with { Statistics = [] };
         return string.Join('\n', cluster.View.Parts.Select(static part => Code(part.Error)))
-            + OutlineOf(ready) + OutlineOf(alone)
+            + OutlineOf(ready) + OutlineOf(alone) + outputs.Text
             + string.Join(
                 '\n', leaders.Elections.Select(election => $"{leaders.LeadsHere(election)} {election.Leader}"))
             + JsonFields.Line(json => WriteCluster(json, cluster));

@@ -9,25 +9,36 @@ namespace Quorum.Managed.Gateway;
 // sd_notify(3).
 internal sealed class ServiceManager : IDisposable
 {
-    private readonly Socket? _socket;
-    private readonly UnixDomainSocketEndPoint? _manager;
-    private string _status = "";
-    private bool _ready;
+    // In microseconds.
+    private const long ShortestWatchdog = 20_000;
+    private const long LongestWatchdog = 3_600_000_000;
 
-    public ServiceManager(IHostApplicationLifetime lifetime)
+    private readonly OutputProblems _problems;
+    private readonly ILogger<ServiceManager> _logger;
+    private readonly Lock _lock = new();
+    private readonly Socket? _socket;
+    private readonly string _path = Environment.GetEnvironmentVariable("NOTIFY_SOCKET") ?? "";
+    private string _status = "";
+    private bool _isReady;
+    private bool _hasFailed;
+
+    // The status that the manager has got. Null until it has got READY.
+    private string? _sent;
+
+    public ServiceManager(IHostApplicationLifetime lifetime, OutputProblems problems, ILogger<ServiceManager> logger)
     {
-        if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is not { Length: > 1 } path)
+        _problems = problems;
+        _logger = logger;
+        if (_path.Length <= 1)
         {
             return;
         }
 
-        // A leading @ means the abstract namespace.
-        _manager = new UnixDomainSocketEndPoint(path[0] == '@' ? "\0" + path[1..] : path);
         _socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { Blocking = false };
         long process = Number("WATCHDOG_PID") ?? Environment.ProcessId;
-        if (Number("WATCHDOG_USEC") is { } limit && process == Environment.ProcessId)
+        if (Number("WATCHDOG_USEC") is > 0 and var limit && process == Environment.ProcessId)
         {
-            WatchdogInterval = TimeSpan.FromMicroseconds(limit / 2);
+            WatchdogInterval = TimeSpan.FromMicroseconds(Math.Clamp(limit, ShortestWatchdog, LongestWatchdog) / 2);
         }
 
         lifetime.ApplicationStopping.Register(() => Send("STOPPING=1"));
@@ -37,22 +48,23 @@ internal sealed class ServiceManager : IDisposable
     // want the signal.
     public TimeSpan? WatchdogInterval { get; }
 
-    // Reports that the gateway is serving clients.
+    // Reports that the gateway has started.
     public void Ready()
     {
-        _ready = true;
-        Send("READY=1\nSTATUS=" + _status);
+        lock (_lock)
+        {
+            _isReady = true;
+            SendStatus();
+        }
     }
 
     // Reports the state in words, for "systemctl status".
     public void Show(QuorumSnapshot snapshot)
     {
-        string status = snapshot.ToString().ReplaceLineEndings(" ");
-        bool isNew = !string.Equals(status, _status, StringComparison.Ordinal);
-        _status = status;
-        if (_ready && isNew)
+        lock (_lock)
         {
-            Send("STATUS=" + _status);
+            _status = (snapshot + _problems.Text).ReplaceLineEndings(" ");
+            SendStatus();
         }
     }
 
@@ -71,15 +83,37 @@ internal sealed class ServiceManager : IDisposable
         ? number
         : null;
 
-    private void Send(string message)
+    // A message that was not sent is sent with the next call. Otherwise the manager would show an old "quorate", or
+    // kill the gateway because it never got READY.
+    private void SendStatus()
+    {
+        if (_isReady
+            && !string.Equals(_status, _sent, StringComparison.Ordinal)
+            && Send((_sent is null ? "READY=1\n" : "") + "STATUS=" + _status))
+        {
+            _sent = _status;
+        }
+    }
+
+    private bool Send(string message)
     {
         try
         {
-            _socket?.SendTo(Encoding.UTF8.GetBytes(message), _manager!);
+            // A leading @ means the abstract namespace.
+            _socket?.SendTo(
+                Encoding.UTF8.GetBytes(message),
+                new UnixDomainSocketEndPoint(_path[0] == '@' ? "\0" + _path[1..] : _path));
+            return true;
         }
-        catch (SocketException)
+        catch (Exception e) when (e is SocketException or ArgumentException)
         {
             // If the service manager does not listen, the gateway still does its work.
+            if (!Interlocked.Exchange(ref _hasFailed, true))
+            {
+                _logger.ManagerNotReached(_path, e.Message.ReplaceLineEndings(" "));
+            }
+
+            return false;
         }
     }
 }

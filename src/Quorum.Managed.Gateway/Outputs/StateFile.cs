@@ -11,8 +11,12 @@ namespace Quorum.Managed.Gateway;
 // For an election, the file says whether this node leads. The node must also be quorate, because a node that is cut off
 // does not hear of other leaders.
 internal sealed class StateFile(
-    string path, StateFormat format, Monitors monitors, ILeaderElection? election, ILogger<StateFile> logger)
-    : IHostedService, IDisposable
+    string path,
+    StateFormat format,
+    Monitors monitors,
+    ILeaderElection? election,
+    OutputProblems problems,
+    ILogger<StateFile> logger) : IHostedService, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(2);
@@ -22,6 +26,7 @@ internal sealed class StateFile(
     private readonly TimeSpan _staleness = new QuorumMonitorOptions().MaxStaleness;
     private readonly StateWord _not = StateWord.Not(format);
     private readonly AutoResetEvent _wake = new(initialState: false);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Thread? _thread;
     private volatile bool _stopping;
     private KeeperProcess? _keeper;
@@ -29,11 +34,11 @@ internal sealed class StateFile(
     private string? _startProblem;
     private bool _isWritten = true;
 
+    // The file of an election, beside a state file.
+    public static string PathOf(string stateFile, string election) => $"{stateFile}.{election}";
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        // The file from an earlier gateway is no longer valid.
-        _not.WriteTo(path);
-        StartKeeper();
         monitors.Ready.Changed += OnChanged;
         monitors.Alone.Changed += OnChanged;
         election?.Changed += OnLeaderChanged;
@@ -42,26 +47,28 @@ internal sealed class StateFile(
         return Task.CompletedTask;
     }
 
-    public Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         monitors.Ready.Changed -= OnChanged;
         monitors.Alone.Changed -= OnChanged;
         election?.Changed -= OnLeaderChanged;
         _stopping = true;
         _wake.Set();
-        _thread?.Join();
-        _keeper?.End(StopTime);
-        _keeper?.Dispose();
-        _keeper = null;
-        // The keeper may have been killed, or may have hung, before it could write this.
-        _not.WriteTo(path);
-        return Task.CompletedTask;
+        if (_thread is not null)
+        {
+            // If the file system hangs, the keeper writes "not quorate" later, when this process has ended.
+            await _ended.Task.WaitAsync(2 * StopTime, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     public void Dispose()
     {
-        _keeper?.Dispose();
-        _wake.Dispose();
+        if (_thread is null || _ended.Task.IsCompleted)
+        {
+            _keeper?.Dispose();
+            _wake.Dispose();
+        }
     }
 
     private void OnChanged(object? sender, QuorumSnapshot snapshot) => _wake.Set();
@@ -70,11 +77,22 @@ internal sealed class StateFile(
 
     private void Run()
     {
+        // FirstOutputs has written the file, or has given up waiting for it.
+        problems.Set(path, "its file system does not answer");
+        Report(_not.WriteTo(path));
+        StartKeeper();
         while (!_stopping)
         {
             Report(_keeper?.Ask(Word()) ?? WriteWithoutKeeper());
             _wake.WaitOne(Interval);
         }
+
+        _keeper?.End(StopTime);
+        _keeper?.Dispose();
+        _keeper = null;
+        // The keeper may have been killed, or may have hung, before it could write this.
+        _not.WriteTo(path);
+        _ended.SetResult();
     }
 
     private string WriteWithoutKeeper()
@@ -82,6 +100,7 @@ internal sealed class StateFile(
         if (_keeper?.IsLost == true)
         {
             logger.KeeperLost();
+            problems.Set(path, "the process that writes it was killed or hangs");
             // It may only hang, and must not write an old "quorate" later.
             _keeper.Dispose();
             _keeper = null;
@@ -106,7 +125,7 @@ internal sealed class StateFile(
         {
             _keeper = KeeperProcess.Start(path, format);
         }
-        catch (Win32Exception e)
+        catch (Exception e) when (e is Win32Exception or IOException)
         {
             _startProblem = e.Message;
         }
@@ -126,6 +145,7 @@ internal sealed class StateFile(
         }
 
         _isWritten = isWritten;
+        problems.Set(path, isWritten ? null : problem);
     }
 
     private StateWord Word()
