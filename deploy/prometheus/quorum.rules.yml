@@ -4,10 +4,22 @@
 groups:
   - name: quorum
     rules:
-      # A node that is gone has no state, only a scrape that fails. The last part is for a Prometheus without the job.
+      # A node that is gone has no state, and neither has another program that answers on the gateway's port. All cases
+      # of a node have the same labels, so the 30 s do not start again when one follows the other. The last line is for
+      # a Prometheus without the job.
       - alert: QuorumNotKnownOrLost
-        expr: quorum_state{state="quorate"} == 0 or up{job="quorum"} == 0 or absent(up{job="quorum"})
+        expr: >-
+          max without (state) (quorum_state{state="quorate"} == 0)
+          or (up{job="quorum"} unless on (job, instance) quorum_state{state="quorate"})
+          or absent(up{job="quorum"})
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not quorate, or does not answer"
+          summary: '{{ or $labels.instance "The job quorum" }} is not quorate, or does not answer'
+      # The gateway keeps running without an address, a state file or the command of --on-change.
+      - alert: QuorumGatewayOutputFailed
+        expr: quorum_output_failed == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.output }} of the gateway at {{ $labels.instance }} does not work. Its /status says why"

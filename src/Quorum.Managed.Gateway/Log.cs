@@ -58,6 +58,12 @@ internal static partial class Log
 
     [LoggerMessage(112, LogLevel.Warning, "The service manager's socket {Path} takes no messages: {Problem}")]
     public static partial void ManagerNotReached(this ILogger logger, string path, string problem);
+
+    [LoggerMessage(113, LogLevel.Warning, "Cannot read {Source}: {Problem}")]
+    public static partial void SourceNotRead(this ILogger logger, string source, string problem);
+
+    [LoggerMessage(114, LogLevel.Information, "Can read {Source} again")]
+    public static partial void SourceRead(this ILogger logger, string source);
 }
 
 // Writes each log message as one line to standard error, without the time, because the journal adds its own. If

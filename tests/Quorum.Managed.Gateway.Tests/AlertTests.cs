@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quorum.Managed.TestSupport;
@@ -55,13 +56,38 @@ public sealed partial class AlertTests : SimulatedFixture
             await client.GetStringAsync(QueryUri(query));
         }
 
+        string table = await ExpressionAsync("Which node sees which");
+        await UntilAsync($"sum by (instance) ({table})", $"{Instance(living)} 2", $"{Instance(dead)} 2");
+        Simulator.Cluster.SetLink(3, 0, connected: false);
         dead.Process.Signal(NodeProcess.Kill);
         await UntilAsync(firing, $"{Instance(dead)} 1");
         await UntilAsync(state, $"{Instance(living)} 2", $"{Instance(dead)} -1");
+        await UntilAsync(
+            $"label_join({table}, 'instance', '>', 'from', 'node')",
+            "node1>node2 1",
+            "node1>node3 0",
+            $"{Instance(dead)}>(no report) -1");
 
         Simulator.Cluster.Partition([1], [2, 3]);
         await UntilAsync(firing, $"{Instance(living)} 1", $"{Instance(dead)} 1");
         await UntilAsync(state, $"{Instance(living)} 1", $"{Instance(dead)} -1");
+
+        // Another program takes the dead gateway's port, and answers without the gateway's metrics.
+        using HttpListener other = new() { Prefixes = { dead.Address + "/" } };
+        other.Start();
+        Task answering = Task.Run(async () =>
+        {
+            while (true)
+            {
+                (await other.GetContextAsync()).Response.Close();
+            }
+        });
+        await UntilAsync("up", $"{Instance(living)} 1", $"{Instance(dead)} 1");
+        // The rules have run since.
+        await UntilAsync(
+            $"{firing} and on (instance) min_over_time(up[2s]) == 1", $"{Instance(living)} 1", $"{Instance(dead)} 1");
+        await UntilAsync(state, $"{Instance(living)} 1", $"{Instance(dead)} -1");
+        Assert.That(answering.IsCompleted, Is.False);
 
         // Each instance with its value.
         async Task UntilAsync(string query, params string[] expected)

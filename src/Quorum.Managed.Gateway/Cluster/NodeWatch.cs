@@ -10,10 +10,12 @@ internal sealed class NodeWatch(
     Leaders leaders,
     ClusterPoller poller,
     PacemakerPoller pacemaker,
+    NodeLabels names,
     ChangeHistory history,
     GatewayStatus status,
     ServiceManager manager,
-    StateLog log) : BackgroundService
+    StateLog log,
+    SourceLog sources) : BackgroundService
 {
     private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(1);
     // Measurements change without an event, so the status is sent again after this time.
@@ -86,8 +88,10 @@ internal sealed class NodeWatch(
                 poller.Wake();
             }
 
+            names.Learn(poller.Latest.View);
             manager.Show(snapshot);
             log.Write(snapshot, alone, poller.Latest.View);
+            sources.Write(snapshot);
             string now = status.Outline(snapshot, alone);
             if (!string.Equals(now, outline, StringComparison.Ordinal)
                 || sinceStatus is null || sinceStatus.Elapsed >= RefreshInterval)

@@ -106,8 +106,12 @@ internal sealed class PacemakerSeries
         }
     }
 
-    public void AddFencing(bool isEnabled) =>
-        Gauge("stonith_enabled", "Whether Pacemaker fences nodes that are lost.").Set(isEnabled ? 1 : 0);
+    public void Add(PacemakerView view)
+    {
+        Gauge("stonith_enabled", "Whether Pacemaker fences nodes that are lost.").Set(view.HasFencing ? 1 : 0);
+        Gauge("maintenance_mode_enabled", "Whether the whole cluster is in maintenance mode.")
+            .Set(view.IsInMaintenance ? 1 : 0);
+    }
 
     public void Add(IEnumerable<LocationConstraint> constraints)
     {

@@ -11,6 +11,7 @@ internal sealed class GatewayMetrics(
     Leaders leaders,
     ClusterPoller poller,
     PacemakerPoller pacemaker,
+    NodeLabels names,
     ChangeHistory history,
     OutputProblems outputs)
 {
@@ -108,7 +109,7 @@ internal sealed class GatewayMetrics(
     }
 
     // A member's votes count while it is a member.
-    private static void FillVotes(MetricFactory factory, QuorumSnapshot snapshot, ClusterView view)
+    private void FillVotes(MetricFactory factory, QuorumSnapshot snapshot, ClusterView view)
     {
         if (view.Votes is { } votes)
         {
@@ -132,7 +133,7 @@ internal sealed class GatewayMetrics(
         foreach (ClusterNode node in view.Nodes)
         {
             string id = node.Id.ToString();
-            string name = node.Name ?? id;
+            string name = names.Of(node);
             bool isMember = snapshot.Members.Contains(node.Id);
             members.WithLabels(name, id).Set(isMember ? 1 : 0);
             if (isMember && node.Votes is { } vote)
@@ -141,13 +142,20 @@ internal sealed class GatewayMetrics(
             }
         }
 
+        // ha_cluster_exporter lists a quorum device as node 0, with the votes that it gives this node now.
+        if (view.Votes is { } all && all.Flags.HasFlag(VoteQuorumFlags.DeviceRegistered))
+        {
+            memberVotes.WithLabels("false", all.DeviceName, "0")
+                .Set(all.Flags.HasFlag(VoteQuorumFlags.DeviceCastsVote) ? all.DeviceVotes : 0);
+        }
+
         Gauge(factory, "quorum_cluster_info", "1, with the cluster's name and transport.", "cluster", "transport")
             .WithLabels(view.ClusterName ?? "", view.Transport ?? "").Set(1);
     }
 
     // A ring of the older name is a link number: it is healthy while each link of that number to a member is up. As in
     // ha_cluster_exporter a node that is gone is no fault of a ring: an alert would fire at each planned stop.
-    private static void FillLinks(MetricFactory factory, PolledCluster cluster)
+    private void FillLinks(MetricFactory factory, PolledCluster cluster)
     {
         ClusterLink[] links = [.. ClusterLink.Of(cluster.View)];
         if (links.Length == 0)
@@ -186,7 +194,7 @@ internal sealed class GatewayMetrics(
         {
             string id = link.Node.Id.ToString();
             string[] values =
-                [link.Node.Name ?? id, id, link.Link.Number.ToString(CultureInfo.InvariantCulture)];
+                [names.Of(link.Node), id, link.Link.Number.ToString(CultureInfo.InvariantCulture)];
             up.WithLabels(values).Set(link.IsUp ? 1 : 0);
             mtu.WithLabels(values).Set(link.Link.Mtu);
             LinkStatistics? statistics = cluster.StatisticsOf(link);
@@ -239,7 +247,7 @@ internal sealed class GatewayMetrics(
 
         if (reading is not null)
         {
-            Set("pacemaker", reading.Duration, reading.IsComplete);
+            Set("pacemaker", reading.Duration, reading.Problem is null);
         }
 
         void Set(string source, TimeSpan time, bool isRead)

@@ -36,6 +36,7 @@ internal sealed class GatewayStatus(
             json.WriteString("name", output.Output);
             json.WriteString("error", output.Problem);
         });
+        WritePacemaker(json);
     });
 
     // The fields whose changes cause an event. Ages and measurements are left out. So are the texts of errors, because
@@ -44,7 +45,7 @@ internal sealed class GatewayStatus(
     {
         PolledCluster cluster = poller.Latest with { Statistics = [] };
         return string.Join('\n', cluster.View.Parts.Select(static part => Code(part.Error)))
-            + OutlineOf(ready) + OutlineOf(alone) + outputs.Text
+            + OutlineOf(ready) + OutlineOf(alone) + outputs.Text + pacemaker.Latest?.Problem
             + string.Join(
                 '\n', leaders.Elections.Select(election => $"{leaders.LeadsHere(election)} {election.Leader}"))
             + JsonFields.Line(json => WriteCluster(json, cluster));
@@ -188,6 +189,20 @@ internal sealed class GatewayStatus(
             });
             known?.Write(json, node);
         });
+    }
+
+    private void WritePacemaker(Utf8JsonWriter json)
+    {
+        if (pacemaker.Latest is not { } reading)
+        {
+            json.WriteNull("pacemaker");
+            return;
+        }
+
+        json.WriteStartObject("pacemaker");
+        json.WriteNumber("ageSeconds", reading.Age.TotalSeconds);
+        json.WriteString("error", reading.Problem);
+        json.WriteEndObject();
     }
 
     private static void WriteParts(Utf8JsonWriter json, ClusterView view)

@@ -84,6 +84,7 @@ public sealed partial class ExporterTests
 
         await OnNodeAsync("crm_attribute --name maintenance-mode --update true");
         await SameAsync("managed=false");
+        Assert.That(await FetchAsync(9764), Does.Contain("\nha_cluster_pacemaker_maintenance_mode_enabled 1\n"));
         await OnNodeAsync("crm_attribute --name maintenance-mode --update false");
 
         await OnNodeAsync("until crm_resource --fail -r c1 -N node3; do sleep 0.5; done");
@@ -151,10 +152,13 @@ public sealed partial class ExporterTests
     private Task<string> AskAsync(string query) => _cluster.RunAsync(
         "exec", "1", "sh", "-c", "promtool query instant http://127.0.0.1:9990 \"$0\" 2>&1 || :", query);
 
+    private Task<string> FetchAsync(int port) =>
+        _cluster.RunAsync("exec", "1", "python3", "-c", Fetch, $"http://127.0.0.1:{port}/metrics");
+
     // Each series with its value, without quotation marks, its labels in the order of the alphabet.
     private async Task<SortedSet<string>> ReadAsync(int port)
     {
-        string text = await _cluster.RunAsync("exec", "1", "python3", "-c", Fetch, $"http://127.0.0.1:{port}/metrics");
+        string text = await FetchAsync(port);
         return new SortedSet<string>(
             Lines().Matches(text).Select(static line => string.Create(
                 CultureInfo.InvariantCulture,
@@ -171,9 +175,11 @@ public sealed partial class ExporterTests
 
     private Task<string> OnNodeAsync(string script) => _cluster.RunAsync("exec", "1", "sh", "-c", script);
 
-    // The exporter finds no rings with corosync 3.1, and each measures its own time.
+    // The exporter finds no rings with corosync 3.1, and each measures its own time. Debian has a version
+    // without the series of maintenance mode.
     [GeneratedRegex(
-        @"^(?<name>ha_cluster_(?!corosync_rings\b|scrape_duration)[a-z_]+)(\{(?<labels>.*)\})? (?<value>\S+)$",
+        @"^(?<name>ha_cluster_(?!corosync_rings\b|scrape_duration|pacemaker_maintenance_mode)[a-z_]+)"
+            + @"(\{(?<labels>.*)\})? (?<value>\S+)$",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Lines();
 
