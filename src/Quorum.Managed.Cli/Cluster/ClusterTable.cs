@@ -22,6 +22,9 @@ internal sealed record ClusterTable(
 
     private readonly DateTimeOffset _read = DateTimeOffset.UtcNow;
 
+    // What the table was made from, for a command that adds to it.
+    public ClusterView? View { get; init; }
+
     public void Write(TextWriter writer, bool json)
     {
         if (!json)
@@ -100,7 +103,8 @@ internal sealed class ClusterTableCommand(
     Func<ClusterView, PacemakerView?, ClusterTable> tableOf,
     bool usesPacemaker,
     QuorumConnectionOptions options,
-    bool json)
+    bool json,
+    WidenTable? widen = null)
 {
     // An answer of Pacemaker costs 32 ms of processor time. So --follow does not ask for each table.
     private static readonly TimeSpan PacemakerPause = TimeSpan.FromSeconds(5);
@@ -117,7 +121,8 @@ internal sealed class ClusterTableCommand(
         string description,
         Func<ClusterView, PacemakerView?, ClusterTable> tableOf,
         bool usesQuorum = true,
-        bool usesPacemaker = false)
+        bool usesPacemaker = false,
+        Func<ParseResult, TimeSpan, WidenTable?>? widenOf = null)
     {
         Command command = new(name, description);
         DaemonArguments arguments = DaemonArguments.ForAnswer(command, usesQuorum);
@@ -128,8 +133,9 @@ internal sealed class ClusterTableCommand(
         command.Add(follow);
         command.SetAction((result, cancellationToken) =>
         {
+            WidenTable? widen = widenOf?.Invoke(result, arguments.Timeout(result));
             ClusterTableCommand run = new(
-                host, tableOf, usesPacemaker, arguments.Connection(result), arguments.Json(result));
+                host, tableOf, usesPacemaker, arguments.Connection(result), arguments.Json(result), widen);
             return result.GetValue(follow)
                 ? StopSignals.ShowAsync(host, signals => run.FollowAsync(signals.Token), cancellationToken)
                 : run.ShowAsync(cancellationToken);
@@ -163,7 +169,7 @@ internal sealed class ClusterTableCommand(
     {
         FirstProcess.EndOnSignals();
         await using ClusterViewReader reader = CreateReader();
-        ClusterTable table = await ReadAsync(reader, cancellationToken);
+        ClusterTable table = await ReadWholeAsync(reader, cancellationToken);
         if (table.Doubt is { } doubt)
         {
             host.WriteError(doubt);
@@ -178,7 +184,7 @@ internal sealed class ClusterTableCommand(
     private async Task<int> FollowAsync(CancellationToken stop)
     {
         await using ClusterViewReader reader = CreateReader();
-        ClusterTable table = await ReadAsync(reader, stop);
+        ClusterTable table = await ReadWholeAsync(reader, stop);
         using LiveScreen? screen = !json && host.IsTerminal
             ? new LiveScreen(host, (width, height) => table.Build(width, height))
             : null;
@@ -195,8 +201,14 @@ internal sealed class ClusterTableCommand(
             }
 
             await Task.Delay(Pause, stop);
-            table = await ReadAsync(reader, stop);
+            table = await ReadWholeAsync(reader, stop);
         }
+    }
+
+    private async Task<ClusterTable> ReadWholeAsync(ClusterViewReader reader, CancellationToken cancellationToken)
+    {
+        ClusterTable table = await ReadAsync(reader, cancellationToken);
+        return widen is null ? table : await widen(table, cancellationToken);
     }
 
     // It asks the services in two steps.
@@ -227,6 +239,9 @@ internal sealed class ClusterTableCommand(
             },
             cancellationToken);
 }
+
+// Makes a larger table from one that corosync has given, by asking others.
+internal delegate Task<ClusterTable> WidenTable(ClusterTable table, CancellationToken stop);
 
 // First the whole table, and then each change of a row as one line: as JSON, or as text in the words of map --follow.
 internal sealed class FollowedLines(CommandHost host, bool json)

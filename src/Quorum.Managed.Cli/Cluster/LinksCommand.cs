@@ -9,8 +9,32 @@ internal static class LinksCommand
 {
     private static readonly string[] Header = ["NODE", "NAME", "LINK", "ENABLED", "CONNECTED", "MTU", "ADDRESSES"];
 
-    public static Command Create(CommandHost host) => ClusterTableCommand.Create(
-        host, "links", "List this node's links to the other nodes.", static (view, _) => Table(view), usesQuorum: false);
+    public static Command Create(CommandHost host)
+    {
+        Option<bool> all = new("--all")
+        {
+            Description = "Show which node sees which. Asks quorum-gateway on the other nodes, which get half of "
+                + "--timeout to answer.",
+        };
+        Option<int?> port = ParsedOption.Number(
+            "--port", "PORT", $"The gateways' port for --all. Default: {LinksOfAll.GatewayPort}.", 1, 65535);
+        Command command = ClusterTableCommand.Create(
+            host,
+            "links",
+            "List this node's links to the other nodes.",
+            static (view, _) => Table(view),
+            usesQuorum: false,
+            widenOf: (result, timeout) => (result.GetValue(all), result.GetValue(port)) switch
+            {
+                (true, var given) => (own, stop) =>
+                    LinksOfAll.AskAsync(own.View!, own, given ?? LinksOfAll.GatewayPort, timeout / 2, stop),
+                (false, null) => null,
+                _ => throw new UsageException("--port is the port of the gateways that --all asks. Add --all."),
+            });
+        command.Add(all);
+        command.Add(port);
+        return command;
+    }
 
     public static ClusterTable Table(ClusterView view)
     {
@@ -23,7 +47,10 @@ internal static class LinksCommand
             IsWhole: view.Parts.All(static part => part.Kind == ClusterPartKind.Votes || !part.IsMissing),
             Array.Exists(rows, static row => row.IsBad) ? ExitCodes.LinkDown
                 : doubt is null ? ExitCodes.Done
-                : ExitCodes.Unknown);
+                : ExitCodes.Unknown)
+        {
+            View = view,
+        };
     }
 
     public static ClusterRow Row(ClusterLink known)
@@ -69,7 +96,7 @@ internal static class LinksCommand
 
         if (view.LocalNode is null)
         {
-            return "corosync does not tell which node this is.";
+            return "corosync does not report which node this is.";
         }
 
         if (!ClusterLink.AreTested(view))
@@ -83,7 +110,7 @@ internal static class LinksCommand
                 .Where(static node => !node.IsLocal && node.Links is null or { Count: 0 })
                 .Select(static node => node.Id),
         ];
-        return silent.Length == 0 ? null : $"corosync tells no links to {string.Join(", ", silent)}.";
+        return silent.Length == 0 ? null : $"corosync reports no links to {string.Join(", ", silent)}.";
     }
 
     private static string YesNo(bool value) => value ? "yes" : "no";

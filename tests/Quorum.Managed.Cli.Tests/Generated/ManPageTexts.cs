@@ -37,6 +37,7 @@ internal static class ManPageTexts
         "quorum-links" => ("list this node's links to the other nodes",
         [
             ("quorum links || echo a link is down", "Say so if a link is down, or if that is not known."),
+            ("quorum links --all", "Show which node sees which. The other nodes need a quorum-gateway."),
         ]),
         "quorum-map" => ("show corosync's configuration and statistics",
         [
