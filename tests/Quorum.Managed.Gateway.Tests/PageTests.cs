@@ -70,6 +70,7 @@ public sealed class PageTests : SimulatedFixture
         Assert.That(text, Does.Match(@"node1 \(this node\)\s+member\s+1"));
         Assert.That(text, Does.Match(@"node2\s+member, standby\s+1"));
         Assert.That(text, Does.Match(@"node3\s+absent, not fenced yet: resources wait\s+1"));
+        Assert.That(text, Does.Contain("Fencing of node3 is pending.").And.Contain("See 'stonith_admin --history"));
         await PhotographAsync(browser, "pacemaker");
     }
 

@@ -25,7 +25,7 @@ internal sealed class NodeLabels(PacemakerPoller pacemaker)
     // Starts the lookups that are due, and does not wait for them: a name server may hang.
     public void Learn(ClusterView view)
     {
-        PacemakerView? known = pacemaker.Latest?.View is { } latest && latest.IsOf(view) ? latest : null;
+        PacemakerView? known = pacemaker.ViewOf(view);
         foreach (ClusterNode node in view.Nodes.Where(static node => node.Name is null))
         {
             if (known?.Find(node.Id) is { } named)

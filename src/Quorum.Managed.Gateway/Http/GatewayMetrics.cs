@@ -56,7 +56,7 @@ internal sealed class GatewayMetrics(
         }
 
         Gauge failed = Gauge(
-            factory, "quorum_output_failed", "Whether an address, a state file or the command does not work.", "output");
+            factory, "quorum_output_failed", "Whether an address, a state file or the command fails.", "output");
         foreach ((string output, string? problem) in outputs.All)
         {
             failed.WithLabels(output).Set(problem is null ? 0 : 1);

@@ -13,7 +13,12 @@ internal sealed class GatewayStatus(
     ChangeHistory history,
     OutputProblems outputs)
 {
+    // Without quorum, thousands of services can be stopped. The status goes to every reader of events, and to
+    // "quorum links --all", which limits its size.
+    private const int MostProblems = 500;
+
     private readonly DateTimeOffset _startedAt = DateTimeOffset.UtcNow;
+    private volatile KnownProblems? _problems;
 
     // The complete status, for /status and /events.
     public byte[] Json() => JsonFields.Object(json =>
@@ -37,6 +42,7 @@ internal sealed class GatewayStatus(
             json.WriteString("error", output.Problem);
         });
         WritePacemaker(json);
+        WriteProblems(json, cluster.View);
     });
 
     // The fields whose changes cause an event. Ages and measurements are left out. So are the texts of errors, because
@@ -48,7 +54,8 @@ internal sealed class GatewayStatus(
             + OutlineOf(ready) + OutlineOf(alone) + outputs.Text + pacemaker.Latest?.Problem
             + string.Join(
                 '\n', leaders.Elections.Select(election => $"{leaders.LeadsHere(election)} {election.Leader}"))
-            + JsonFields.Line(json => WriteCluster(json, cluster));
+            + JsonFields.Line(json => WriteCluster(json, cluster))
+            + JsonFields.Line(json => WriteProblems(json, cluster.View));
     }
 
     // Only the state, for /readyz and heartbeats.
@@ -152,7 +159,7 @@ internal sealed class GatewayStatus(
     private void WriteCluster(Utf8JsonWriter json, PolledCluster cluster)
     {
         ClusterView view = cluster.View;
-        PacemakerView? known = pacemaker.Latest?.View is { } latest && latest.IsOf(view) ? latest : null;
+        PacemakerView? known = pacemaker.ViewOf(view);
         json.WriteString("clusterName", view.ClusterName);
         json.WriteString("transport", view.Transport);
         json.WriteNumber("localNode", view.LocalNode?.Value);
@@ -191,6 +198,28 @@ internal sealed class GatewayStatus(
         });
     }
 
+    // Null without corosync, because an empty list says that all is well.
+    private void WriteProblems(Utf8JsonWriter json, ClusterView view)
+    {
+        if (view.Nodes.Count == 0)
+        {
+            json.WriteNull("problems");
+            json.WriteNull("problemCount");
+            return;
+        }
+
+        PacemakerView? known = pacemaker.ViewOf(view);
+        if (_problems is not { } problems
+            || !ReferenceEquals(problems.View, view)
+            || !ReferenceEquals(problems.Pacemaker, known))
+        {
+            _problems = problems = new KnownProblems(view, known, ClusterProblems.Of(view, known));
+        }
+
+        json.WriteProblems(problems.All.Take(MostProblems));
+        json.WriteNumber("problemCount", problems.All.Count);
+    }
+
     private void WritePacemaker(Utf8JsonWriter json)
     {
         if (pacemaker.Latest is not { } reading)
@@ -224,4 +253,7 @@ internal sealed class GatewayStatus(
         json.WriteString("ringId", change.RingId?.ToString());
         json.WriteNodes("members", change.Members);
     });
+
+    // The problems and what they were found in, so that a request does not search thousands of services again.
+    private sealed record KnownProblems(ClusterView View, PacemakerView? Pacemaker, IReadOnlyList<ClusterProblem> All);
 }

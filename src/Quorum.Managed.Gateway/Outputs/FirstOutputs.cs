@@ -23,7 +23,7 @@ internal sealed class FirstOutputs(GatewayOptions options) : IDisposable
         if (Array.IndexOf(isFree, false) is >= 0 and var kept)
         {
             throw new IOException(
-                $"{notListening}another gateway keeps {options.StateFiles[kept].Path}. Use that one, or stop it first.");
+                $"{notListening}another gateway keeps {options.StateFiles[kept].Path}. Use it, or stop it first.");
         }
 
         // Any user can take that claim, so it counts only together with an address that is in use.
@@ -32,7 +32,7 @@ internal sealed class FirstOutputs(GatewayOptions options) : IDisposable
             && Sockets.Any(static socket => socket.IsInUse))
         {
             throw new IOException(
-                $"{notListening}another gateway runs this command of --on-change. Use that one, or stop it first.");
+                $"{notListening}another gateway runs this command of --on-change. Use it, or stop it first.");
         }
 
         // The files from an earlier gateway are no longer valid.

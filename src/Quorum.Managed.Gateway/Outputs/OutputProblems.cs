@@ -8,8 +8,9 @@ internal sealed class OutputProblems
 {
     private readonly ConcurrentDictionary<string, string?> _problems = new(StringComparer.Ordinal);
 
-    public IEnumerable<(string Output, string? Problem)> All =>
-        _problems.Select(static each => (each.Key, each.Value)).OrderBy(static each => each.Key, StringComparer.Ordinal);
+    public IEnumerable<(string Output, string? Problem)> All => _problems
+        .Select(static each => (each.Key, each.Value))
+        .OrderBy(static each => each.Key, StringComparer.Ordinal);
 
     // What to append to a line about the state. Empty while all outputs work.
     public string Text => string.Concat(

@@ -54,7 +54,8 @@ public sealed partial class LinksOfAllTests : CorosyncFixture
             using CancellationTokenSource limit = new(Wait.Bound);
             while (true)
             {
-                CommandResult now = await QuorumCli.RunAsync(cluster.Node(node), "links", "--all", "--timeout", timeout);
+                CommandResult now =
+                    await QuorumCli.RunAsync(cluster.Node(node), "links", "--all", "--timeout", timeout);
                 if (rows.All(row => Blanks().Replace(now.Output, " ").Contains("\n" + row, StringComparison.Ordinal)))
                 {
                     return now;

@@ -6,8 +6,9 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Pacemaker;
 
 /// <summary>
-/// The gateway beside ha_cluster_exporter on a real cluster (Debian: prometheus-hacluster-exporter): the same series with
-/// the same values, whatever happens to nodes and resources. docs/gateway.md has the differences, which are left out here.
+/// The gateway beside ha_cluster_exporter on a real cluster (Debian: prometheus-hacluster-exporter): the same series
+/// with the same values, whatever happens to nodes and resources. docs/prometheus.md has the differences, which are
+/// left out here.
 /// </summary>
 [Category("Corosync")]
 public sealed partial class ExporterTests

@@ -3,6 +3,8 @@
 // A page that hears nothing says "unknown": an old "quorate" would be a wrong yes.
 
 const heartbeatLimit = 12000;
+// As many lines as quorum status has.
+const mostProblems = 12;
 const marks = { quorate: "✓", inquorate: "✕", unknown: "?" };
 const words = { quorate: "Quorate", inquorate: "Not quorate", unknown: "Unknown" };
 
@@ -96,6 +98,26 @@ function showNodes(status) {
     make("li", "Not known: " + part.name + ". " + firstSentence(part.error))));
 }
 
+// The lines of quorum status, and what the gateway itself cannot do.
+function showProblems(status) {
+  const problems = status.problems || [];
+  const shown = problems.slice(0, problems.length > mostProblems ? mostProblems - 1 : mostProblems);
+  const lines = shown.map(problem => make("li", problem.text + " See '" + problem.command + "'.",
+    problem.kind.startsWith("earlier") ? "unsure" : "bad"));
+  if (status.problemCount > shown.length) {
+    lines.push(make("li",
+      "There are " + (status.problemCount - shown.length) + " more problems. See 'quorum status --json'.", "bad"));
+  }
+  if (status.pacemaker && status.pacemaker.error) {
+    lines.push(make("li", "Not known: Pacemaker. " + status.pacemaker.error, "unsure"));
+  }
+  for (const output of status.outputs.filter(each => each.error !== null)) {
+    lines.push(make("li", "The gateway's output " + output.name + " does not work: " + output.error, "unsure"));
+  }
+  element("problems").hidden = lines.length === 0;
+  element("problems").replaceChildren(...lines);
+}
+
 function showChanges(status) {
   element("changes").replaceChildren(...status.changes.map(change => {
     const item = document.createElement("li");
@@ -143,6 +165,7 @@ function showStatus(status) {
   element("leaders").replaceChildren(...status.leaders.map(leader => make("li",
     "Leader of " + leader.election + ": " + (leader.leadsHere ? "this node"
       : leader.node === null ? "not known" : leader.name || "node " + leader.node) + ".")));
+  showProblems(status);
   showNodes(status);
   showChanges(status);
 }
