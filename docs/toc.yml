@@ -16,6 +16,8 @@
   href: exec.md
 - name: quorum-gateway
   href: gateway.md
+- name: Prometheus and Grafana
+  href: prometheus.md
 - name: keepalived and the state file
   href: keepalived.md
 - name: With Pacemaker

@@ -25,7 +25,7 @@ public sealed partial class DashboardTests : SimulatedFixture
     [Test]
     public async Task Each_metric_is_described_and_no_other()
     {
-        string text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/gateway.md"));
+        string text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/prometheus.md"));
         string[] described = [.. Rows().Matches(text).Select(static match => match.Groups["name"].Value)];
         Assert.That(described, Is.EquivalentTo(await ServedAsync()));
     }
