@@ -156,6 +156,6 @@ public sealed partial class AlertTests : SimulatedFixture
     [GeneratedRegex("msg=\"Listening on\" address=(?<address>[0-9.:]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex ListeningLine();
 
-    [GeneratedRegex(@"\$\w+")]
+    [GeneratedRegex(@"\$[a-z]+")]
     private static partial Regex Variables();
 }

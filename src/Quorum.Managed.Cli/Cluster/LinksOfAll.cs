@@ -1,3 +1,5 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Cli;
 
 // The table of "links --all": a row for each node, with what that node reports about its links to each other node.
@@ -62,13 +64,13 @@ internal static class LinksOfAll
                 : Cell([.. report.Links.Where(link => link.To.Id == to.Id)])),
             report.Members is { } members ? string.Join(' ', members.Select(NameOf)) : NotKnown,
         ];
+        NodeId[]? ids = report.Members?.Select(static node => node.Id).ToArray();
         string json = JsonFields.Line(json =>
         {
             json.WriteNumber("node", report.From.Id.Value);
             json.WriteString("name", report.From.Name);
             json.WriteString("error", Explain(report.Problem, port));
-            json.WriteNodes(
-                "members", report.Members is { } known ? new([.. known.Select(static node => node.Id)]) : null);
+            json.WriteNodes("members", ids is null ? default(NodeList?) : NodeList.Create(ids));
             json.WriteObjects("links", report.Links, link =>
             {
                 json.WriteNumber("node", link.To.Id.Value);

@@ -50,7 +50,7 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)
         {
             Close();
-            IsInUse = e is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
+            IsInUse = IsAddressInUse(e);
             // .NET reports a missing directory as an address that cannot be assigned.
             Problem = Path.GetDirectoryName(address.SocketPath) is { } folder && !Directory.Exists(folder)
                 ? $"there is no directory {folder}"
@@ -63,6 +63,9 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
     public void Dispose() => Close();
 
     public override string ToString() => address.ToString();
+
+    private static bool IsAddressInUse(Exception error) =>
+        error is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
 
     private void Close()
     {

@@ -15,7 +15,12 @@ internal sealed class FirstOutputs(GatewayOptions options) : IDisposable
     // Throws IOException, with a line for the user, if the gateway must not run.
     public async Task OpenAsync()
     {
-        bool listens = Sockets.Count(static socket => socket.TryOpen()) > 0;
+        bool listens = false;
+        foreach (ListeningSocket socket in Sockets)
+        {
+            listens |= socket.TryOpen();
+        }
+
         string addresses = string.Join(
             "; ", Sockets.Where(static each => each.Problem is not null).Select(each => $"{each.Problem} ({each})"));
         string notListening = addresses.Length > 0 ? $"cannot listen: {addresses}; " : "";
