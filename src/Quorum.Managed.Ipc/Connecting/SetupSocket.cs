@@ -68,10 +68,16 @@ internal sealed class SetupSocket : IDisposable
     // listener has none.
     public IpcAddress? BoundAddress() => _socket.PeerAddress();
 
+    // The daemon gives the connection's files to the uid that comes with this request. In a set-uid program that must
+    // be the effective uid. Otherwise the user who started the program could write the daemon's answers.
     public void SendRequest(ConnectRequest request)
     {
         Span<byte> message = stackalloc byte[ConnectRequest.Size];
-        int sent = SocketCalls.Send(Handle, message[..request.WriteTo(message)]);
+        message = message[..request.WriteTo(message)];
+        uint uid = TrustedPeer.OwnUid;
+        int sent = uid == Libc.Getuid()
+            ? SocketCalls.Send(Handle, message)
+            : SocketCalls.SendAs(Handle, message, new PeerCredentials(Libc.Getpid(), uid, Libc.Getgid()));
         if (sent != message.Length)
         {
             throw new SocketException(-sent);

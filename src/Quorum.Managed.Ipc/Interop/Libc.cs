@@ -33,6 +33,15 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "geteuid")]
     public static partial uint Geteuid();
 
+    [LibraryImport("libc", EntryPoint = "getuid")]
+    public static partial uint Getuid();
+
+    [LibraryImport("libc", EntryPoint = "getgid")]
+    public static partial uint Getgid();
+
+    [LibraryImport("libc", EntryPoint = "getpid")]
+    public static partial int Getpid();
+
     [LibraryImport("libc", EntryPoint = "getegid")]
     public static partial uint Getegid();
 
@@ -65,6 +74,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     public static partial nint Send(nint socket, byte* message, nint length, int flags);
+
+    [LibraryImport("libc", EntryPoint = "sendmsg", SetLastError = true)]
+    public static partial nint Sendmsg(nint socket, nint* message, int flags);
 
     [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
     public static partial nint Recv(nint socket, byte* buffer, nint length, int flags);

@@ -33,6 +33,20 @@ internal static unsafe class SocketCalls
         }
     }
 
+    // Like Send, with these credentials in place of the real uid and gid that the kernel would attach.
+    public static int SendAs(SafeHandle socket, ReadOnlySpan<byte> message, PeerCredentials sender)
+    {
+        int length = sizeof(nint) + (2 * sizeof(int)) + sizeof(PeerCredentials);
+        CredentialsMessage control = new(length, Level: 1, Type: 2, sender); // SOL_SOCKET, SCM_CREDENTIALS
+        fixed (byte* start = message)
+        {
+            // struct iovec, and struct msghdr: no address, one part, the control message, no flags.
+            nint* part = stackalloc nint[] { (nint)start, message.Length };
+            nint* header = stackalloc nint[] { 0, 0, (nint)part, 1, (nint)(&control), sizeof(CredentialsMessage), 0 };
+            return Result(Libc.Sendmsg(socket.DangerousGetHandle(), header, MessageDoNotWait | MessageNoSignal));
+        }
+    }
+
     // Takes a datagram. Returns its whole length, even if only part of it fits into the destination, or minus the error
     // number.
     public static int Receive(SafeHandle socket, Span<byte> destination) =>
@@ -118,4 +132,8 @@ internal static unsafe class SocketCalls
     private static SafeFileHandle Take(int descriptor) => descriptor >= 0
         ? new SafeFileHandle(descriptor, ownsHandle: true)
         : throw IpcErrors.CannotPoll(Marshal.GetLastPInvokeError());
+
+    // struct cmsghdr, followed by struct ucred.
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct CredentialsMessage(nint Length, int Level, int Type, PeerCredentials Sender);
 }
