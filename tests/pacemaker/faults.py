@@ -9,6 +9,10 @@ fenced. Needs root, resource-agents, and what tests/pacemaker/cluster needs.
 
 PEER is the command of the program. PACEMAKER_DIR is the cluster's directory, and must not exist. A run whose standard input
 is a pipe ends with the pipe. Any other run leaves what was written in PACEMAKER_DIR.raw.
+
+With PACEMAKER_LIBQUORUM=FILE, Pacemaker runs on the library that deploy/libquorum.sh has made. A seed gives the same faults
+in the same order, so the run can be compared with one on corosync's library. After each fault, the run checks which library
+each controller has mapped. It fails if that is the wrong one, or if a daemon of Pacemaker has crashed.
 """
 import collections
 import glob
@@ -386,11 +390,15 @@ def two_resources(node):
     time.sleep(random.choice((0, 1, 3, 15)))
     led = cut_slow_fencing(leader() or node)
     time.sleep(12)
-    mend()
-    for name in "second", "another":
-        forget(name)
-    if new != "billing":
-        configure(1, rename(new, "billing"))
+    # Pacemaker ends on a node that hears of its own fencing after it has come back. That can happen just after mend.
+    for _ in range(3):
+        mend()
+        for name in "second", "another":
+            forget(name)
+        if new != "billing":
+            configure(1, rename(new, "billing"))
+        if '<primitive id="billing"' in on(1, "cibadmin --query --scope resources"):
+            break
     on(1, "crm_resource --cleanup")
     # The next fault must not meet the lead on its way.
     holder = "cat /run/resource-agents/quorum-leader-billing"
@@ -484,6 +492,31 @@ def blamed():
     return found
 
 
+def crashes():
+    """How often a daemon of Pacemaker has ended with SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV or SIGPIPE."""
+    count = 0
+    for log in glob.glob(STATE + "/node*/disk/log/pacemaker/pacemaker.log"):
+        with open(log, encoding="utf-8", errors="replace") as lines:
+            count += sum(bool(re.search(r"pacemaker-\w+\[\d+\] terminated with signal (4|6|7|8|11|13) ", line))
+                         for line in lines)
+    return count
+
+
+def fencings():
+    """How often the switch has cut a node's power."""
+    if not os.path.exists(STATE + "/switch/log"):
+        return 0
+    with open(STATE + "/switch/log", encoding="ascii") as lines:
+        return len(lines.readlines())
+
+
+def has_right_library():
+    """Whether the controllers that run have mapped the libquorum that was asked for, and no other."""
+    maps = "".join(on(k, "grep -h libquorum /proc/$(pidof pacemaker-controld)/maps") for k in range(1, NODES + 1))
+    ours = {path.startswith("/run/libquorum/") for path in re.findall(r"/\S*libquorum\.so\S*", maps)}
+    return ours == {bool(os.environ.get("PACEMAKER_LIBQUORUM"))}
+
+
 def by_us(new):
     """The nodes that were fenced for a resource of ours, and not for an address too."""
     addresses = {node for node, name in new if "address" in name}
@@ -556,7 +589,8 @@ def main():
     NODES, faults = int(sys.argv[1]), int(sys.argv[2])
     names = [name for name in sys.argv[3:] if name in KINDS]
     seed = next((int(word) for word in sys.argv[3:] if word.isdigit()), random.randrange(10 ** 6))
-    random.seed(seed)
+    # How many numbers a fault draws depends on the timing. So the order has its own generator, and each fault a new seed.
+    ordering = random.Random(seed)
     os.makedirs(RAW, exist_ok=True)
     open(ACTS, "w", encoding="ascii").close()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -575,12 +609,13 @@ def main():
         sums = [0, 0, 0, 0]
         done, order = 0, []
         while done < faults:
-            order = order or random.sample(names or list(KINDS), len(names or KINDS))
+            order = order or ordering.sample(names or list(KINDS), len(names or KINDS))
             name = order.pop()
+            random.seed(f"{seed} {done}")
             # The lead may move once more after a cluster was mended.
             seen = [None]
             until(lambda: seen.append(leader()) or seen[-1] is not None)
-            before = blamed()
+            before, switched, crashed = blamed(), fencings(), crashes()
             START = time.time()
             went = seen[-1] is not None and KINDS[name](seen[-1])
             first = time.time()
@@ -590,9 +625,13 @@ def main():
             pause = judge(START * 1000, first * 1000)[1]
             done += 1
             fenced = [] if name in HANGS else by_us(blamed() - before)
-            sums = [sums[0] + both, back, sums[2] + (not went or not mended), sums[3] + len(fenced)]
+            wrong = [text for text, happened in (
+                ("THE LEAD DID NOT DO WHAT IT MUST", not went), ("NOBODY LEADS", not mended),
+                ("A DAEMON OF PACEMAKER CRASHED", crashes() > crashed),
+                ("PACEMAKER HAS THE WRONG LIBQUORUM", not has_right_library())) if happened]
+            sums = [sums[0] + both, back, sums[2] + bool(wrong), sums[3] + len(fenced)]
             print(f"{done:4} {time.strftime('%H:%M:%S')} {name:27} both {both:6.2f} s, nobody {pause:6.2f} s"
-                  f"{'' if went else ', THE LEAD DID NOT DO WHAT IT MUST'}{'' if mended else ', NOBODY LEADS'}"
+                  f", {fencings() - switched} fenced{''.join(', ' + text for text in wrong)}"
                   f"{''.join(', FENCED ' + text for text in fenced)}", flush=True)
         print(f"{done} faults, seed {seed}, {NODES} nodes: two wrote for {sums[0]:.2f} s, {sums[1]} writes with a lower "
               f"token, {sums[2]} times not as it must, {sums[3]} nodes fenced by our resource alone")
