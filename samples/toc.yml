@@ -14,6 +14,8 @@
   href: Web/README.md
 - name: A container
   href: Container/README.md
+- name: A C program
+  href: Libquorum/README.md
 - name: A test project
   href: TestProject/README.md
 - name: An F# script

@@ -137,6 +137,20 @@ public class RingTests
     }
 
     [Test]
+    public void Two_copies_of_each_end_take_turns_as_after_a_fork()
+    {
+        using MemoryRing memory = new(64);
+        RingWriter[] writers = [new(memory.Ring), new(memory.Ring)];
+        RingReader[] readers = [new(memory.Ring), new(memory.Ring)];
+        byte[] buffer = new byte[1];
+        for (byte i = 0; i < 100; i++)
+        {
+            Assert.That(writers[i % 2].TryWrite([i]), Is.True);
+            Assert.That((readers[i % 3 % 2].TryRead(buffer), buffer[0]), Is.EqualTo((1, i)));
+        }
+    }
+
+    [Test]
     public void Writer_and_reader_on_two_threads_pass_every_message_in_order()
     {
         const int Count = 200_000;

@@ -11,7 +11,7 @@ internal sealed class PacemakerCluster : IAsyncDisposable
 
     private static readonly string Program = Path.Combine(Repository.Root, "tests/pacemaker/cluster");
 
-    private readonly KeyValuePair<string, string>[] _environment =
+    private readonly List<KeyValuePair<string, string>> _environment =
         [new("PACEMAKER_DIR", Directory.CreateTempSubdirectory("quorum-pacemaker-").FullName + "/cluster")];
 
     private readonly NodeProcess _guard;
@@ -44,9 +44,11 @@ internal sealed class PacemakerCluster : IAsyncDisposable
             Assert.Fail);
     }
 
-    public static async Task<PacemakerCluster> StartAsync(int nodes)
+    /// <summary>Starts a cluster. The settings are variables of the script.</summary>
+    public static async Task<PacemakerCluster> StartAsync(int nodes, params KeyValuePair<string, string>[] settings)
     {
         PacemakerCluster cluster = new();
+        cluster._environment.AddRange(settings);
         try
         {
             await cluster.RunAsync("up", nodes.ToString(CultureInfo.InvariantCulture));

@@ -1,0 +1,97 @@
+using Quorum.Managed.Testing;
+using Quorum.Managed.TestSupport;
+using static Quorum.Managed.Interop.Tests.Libquorum.LibquorumFiles;
+
+namespace Quorum.Managed.Interop.Tests.Libquorum;
+
+/// <summary>
+/// Our libquorum.so.5 is a good guest in a program that knows nothing of .NET. The cases are the functions of
+/// tests/native/libquorum_guest.c.
+/// </summary>
+/// <remarks>With QUORUM_TEST_LONG=100, the test for leaks makes 100,000 connections and a million calls.</remarks>
+public sealed class LibquorumGuestTests : CorosyncFixture
+{
+    private const int User = 1234;
+
+    [TestCase("signals")]
+    [TestCase("own_handlers")]
+    [TestCase("call_from_handler")]
+    [TestCase("longjmp_from_callback")]
+    [TestCase("cancel")]
+    [TestCase("fork_beside_threads")]
+    [TestCase("small_stacks")]
+    [TestCase("coroutine")]
+    [TestCase("threads_on_one_handle")]
+    [TestCase("exit_beside_threads")]
+    [TestCase("finalize_in_destructors")]
+    [TestCase("keeps_errno")]
+    [TestCase("null_pointers")]
+    [TestCase("little_address_space")]
+    public Task Program_is_not_harmed(string name) => ExpectOkAsync(ClusterIpc.SharedMemory, Guest, name);
+
+    [Test]
+    public Task Program_is_not_harmed_on_either_transport(
+        [Values("forks", "becomes_daemon", "finalize_while_dispatching", "few_descriptors")] string name,
+        [Values] ClusterIpc ipc) => ExpectOkAsync(ipc, Guest, name);
+
+    [Test]
+    public Task Library_works_where_no_thread_can_be_started() =>
+        ExpectOkAsync(ClusterIpc.SharedMemory, [.. As(User), Guest, "no_more_threads"]);
+
+    [Test]
+    public Task Library_works_without_proc_and_sys() => ExpectOkAsync(
+        ClusterIpc.SharedMemory,
+        "unshare", "--mount", "sh", "-ec",
+        "mount -t tmpfs none /proc; mount -t tmpfs none /sys; $0 without_proc", Guest);
+
+    [Test]
+    public async Task Connections_calls_and_threads_leave_no_memory([Values] ClusterIpc ipc)
+    {
+        CorosyncCluster cluster = await SharedClusters.GetAsync(new() { Ipc = ipc, Uids = Users });
+        await using NodeProcess program = cluster.Node(1).Start(Guest, "no_leak", $"{1000 * Rounds.Factor}");
+        CommandResult result = await program.WaitAsync(Patience * Rounds.Factor);
+        await TestContext.Out.WriteLineAsync(result.Error);
+        Assert.That(result.Output, Is.EqualTo("ok\n"));
+    }
+
+    // With either of these, .NET would fail to start.
+    [Test]
+    public Task Variables_of_dotnet_are_ignored() => ExpectOkAsync(
+        ClusterIpc.SharedMemory,
+        "env", "DOTNET_GCHeapHardLimit=1000", "DOTNET_GCRegionRange=1000", Guest, "keeps_errno");
+
+    [Test]
+    public async Task Endpoint_variable_leads_to_the_simulator()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        string text = await ExpectAsync(WithOurs($"QUORUM_ENDPOINT={simulator.Endpoint}", Calls, "functions"));
+        Assert.That(text, Does.Contain("members 1 2 3"));
+        Assert.That(
+            await ExpectAsync(WithOurs("QUORUM_ENDPOINT=nonsense", Calls, "connect")),
+            Does.StartWith("initialize in way 0 = 7,"));
+    }
+
+    // Only the group of the user who starts the program may run it.
+    [TestCase(0, User)]
+    [TestCase(User, 0)]
+    public async Task Setuid_program_connects_and_ignores_the_endpoint_variable(int owner, int caller)
+    {
+        string copy = $"{Guest}-of-{owner}";
+        string[] start = ["env", "QUORUM_ENDPOINT=nonsense", .. As(caller)];
+        await ExpectAsync("install", "-o", $"{owner}", "-g", $"{caller}", "-m", "4750", Guest, copy);
+        await ExpectOkAsync(ClusterIpc.SharedMemory, [.. start, copy, "keeps_errno"]);
+        CommandResult ordinary = await RunAsync(ClusterIpc.SharedMemory, [.. start, Guest, "keeps_errno"]);
+        Assert.That(ordinary.Output, Does.Contain("try_open"));
+    }
+
+    // One list for all tests, because options are equal only if they have the same list.
+    private static int[] Users { get; } = [User];
+
+    private static string[] As(int user) => ["setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups"];
+
+    private static async Task<CommandResult> RunAsync(ClusterIpc ipc, params string[] command) =>
+        await (await SharedClusters.GetAsync(new() { Ipc = ipc, Uids = Users })).Node(1).RunAsync(command);
+
+    private static async Task ExpectOkAsync(ClusterIpc ipc, params string[] command) =>
+        Assert.That(await RunAsync(ipc, command), Is.EqualTo(new CommandResult(0, "ok\n", "")));
+}

@@ -1,0 +1,47 @@
+using System.Text;
+using Quorum.Managed.Interop.Tests.Pacemaker;
+
+namespace Quorum.Managed.Interop.Tests.Libquorum;
+
+/// <summary>
+/// Pacemaker sees the same quorum with our libquorum.so.5 as with corosync's. QUORUM_TEST_IPC chooses the transport.
+/// The long form is tests/pacemaker/faults.py with PACEMAKER_LIBQUORUM.
+/// </summary>
+[Category("Corosync")]
+public sealed class LibquorumPacemakerTests
+{
+    [Test]
+    public async Task Pacemaker_loses_and_regains_quorum_with_either_library()
+    {
+        PacemakerCluster.Require();
+        string[] stories = await Task.WhenAll(TellAsync(""), TellAsync(LibquorumFiles.Library));
+        Assert.That(stories[0], Does.Match("^/usr/lib/.*\n1 1 node1 member.*\n0 1 node1 member.* lost.*\n1 .*\n$"));
+        Assert.That(stories[1], Does.StartWith("/run/libquorum/libquorum.so.5\n"));
+        Assert.That(stories[1].Split('\n')[1..], Is.EqualTo(stories[0].Split('\n')[1..]));
+    }
+
+    // The library that the controller has mapped, and then its view of the cluster at each step.
+    private static async Task<string> TellAsync(string library)
+    {
+        await using PacemakerCluster cluster = await PacemakerCluster.StartAsync(
+            3,
+            new("PACEMAKER_LIBQUORUM", library),
+            new("PACEMAKER_IPC", Environment.GetEnvironmentVariable("QUORUM_TEST_IPC") ?? ""),
+            new("PACEMAKER_ROOT", ""));
+        StringBuilder story = new(await OnFirstAsync(
+            "grep -o '/.*libquorum.*' /proc/$(pidof pacemaker-controld)/maps | sort -u"));
+        await AddViewAsync(members: 3);
+        await Task.WhenAll(cluster.RunAsync("stop", "2"), cluster.RunAsync("stop", "3"));
+        await AddViewAsync(members: 1);
+        await Task.WhenAll(cluster.RunAsync("start", "2"), cluster.RunAsync("start", "3"));
+        await AddViewAsync(members: 3);
+        return story.ToString();
+
+        Task<string> OnFirstAsync(string script) => cluster.RunAsync("exec", "1", "sh", "-c", script);
+
+        // No event announces what the controller has learned, so its view is polled.
+        async Task AddViewAsync(int members) => story.Append(await OnFirstAsync(
+            $"until [ $(crm_node -l | grep -c member) = {members} ] && [ $(crm_node -q) = {members / 2} ]; "
+            + "do sleep 0.5; done; echo $(crm_node -q; crm_node -l | sort)"));
+    }
+}

@@ -1,0 +1,459 @@
+// Does to our libquorum what programs do to a library. LibquorumGuestTests runs each case beside a quorate corosync.
+//
+//   libquorum_guest CASE [COUNT]    prints "ok", or the condition that does not hold
+#define _GNU_SOURCE
+#include <corosync/quorum.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <semaphore.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <ucontext.h>
+#include <unistd.h>
+
+#define CHECK(condition) ((condition) ? (void)0 : (printf("line %d: %s\n", __LINE__, #condition), _exit(1)))
+
+static long count;
+static quorum_handle_t shared;
+static void (*in_callback)(void);
+static atomic_int callbacks;
+static atomic_bool is_over;
+static sem_t is_ready;
+static sigjmp_buf way_out;
+
+static void on_quorum(quorum_handle_t handle, uint32_t quorate, struct quorum_ring_id ring, uint32_t members,
+                      const uint32_t *list)
+{
+    CHECK(quorate == 1 && members == 1 && list[0] == 1);
+    callbacks++;
+    if (in_callback) in_callback();
+}
+
+static cs_error_t try_open(quorum_handle_t *handle)
+{
+    uint32_t type;
+    quorum_model_v1_data_t data = { .quorum_notify_fn = on_quorum };
+    return quorum_model_initialize(handle, QUORUM_MODEL_V1, (quorum_model_data_t *)&data, &type, NULL);
+}
+
+static quorum_handle_t open_handle(void)
+{
+    quorum_handle_t handle;
+    CHECK(try_open(&handle) == CS_OK);
+    return handle;
+}
+
+static void ask(quorum_handle_t handle)
+{
+    int quorate = 0;
+    CHECK(quorum_getquorate(handle, &quorate) == CS_OK && quorate == 1);
+}
+
+// Requests, a callback, and an error that is an exception inside the library.
+static void use(quorum_handle_t handle)
+{
+    int before = callbacks;
+    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES) == CS_OK);
+    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES_ONLY) == CS_ERR_EXIST);
+    ask(handle);
+    CHECK(quorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK && callbacks > before);
+    CHECK(quorum_trackstop(handle) == CS_OK);
+}
+
+static void *use_new_handle(void *unused)
+{
+    quorum_handle_t handle = open_handle();
+    use(handle);
+    CHECK(quorum_finalize(handle) == CS_OK);
+    return NULL;
+}
+
+// A connection leaves more than 12 KB of garbage, and the library collects after 256 KB. So this makes it collect.
+static void *collect_garbage(void *unused)
+{
+    for (int i = 0; i < 100; i++) use_new_handle(NULL);
+    return NULL;
+}
+
+static pthread_t start(void *(*run)(void *))
+{
+    pthread_t thread;
+    pthread_attr_t small;
+    pthread_attr_init(&small);
+    pthread_attr_setstacksize(&small, sysconf(_SC_THREAD_STACK_MIN) > 65536 ? sysconf(_SC_THREAD_STACK_MIN) : 65536);
+    CHECK(pthread_create(&thread, &small, run, NULL) == 0);
+    return thread;
+}
+
+static void *join(pthread_t thread)
+{
+    void *result;
+    CHECK(pthread_join(thread, &result) == 0);
+    return result;
+}
+
+static void *keep_asking(void *unused)
+{
+    ask(shared);
+    sem_post(&is_ready);
+    while (!is_over) ask(shared);
+    return NULL;
+}
+
+static void tell_ready(void) { sem_post(&is_ready); }
+static void *dispatch_forever(void *unused) { return (void *)quorum_dispatch(shared, CS_DISPATCH_BLOCKING); }
+
+// Returns when the thread is inside quorum_dispatch.
+static pthread_t start_dispatching(void)
+{
+    shared = open_handle();
+    in_callback = tell_ready;
+    CHECK(quorum_trackstart(shared, CS_TRACK_CURRENT) == CS_OK);
+    pthread_t thread = start(dispatch_forever);
+    sem_wait(&is_ready);
+    in_callback = NULL;
+    return thread;
+}
+
+static int entries(const char *path)
+{
+    int found = 0;
+    DIR *directory = opendir(path);
+    for (struct dirent *entry; (entry = readdir(directory));) found += entry->d_name[0] != '.';
+    closedir(directory);
+    return found;
+}
+
+// In KB.
+static long private_memory(void)
+{
+    char line[256];
+    long size = -1;
+    FILE *file = fopen("/proc/self/smaps_rollup", "r");
+    while (fgets(line, sizeof line, file)) sscanf(line, "Anonymous: %ld", &size);
+    fclose(file);
+    CHECK(size > 0);
+    return size;
+}
+
+static void in_child(void (*run)(void))
+{
+    int status;
+    pid_t child = fork();
+    if (child == 0) run(), _exit(0);
+    CHECK(waitpid(child, &status, 0) == child && status == 0);
+}
+
+static void signals(void)
+{
+    struct sigaction before[NSIG] = { 0 }, after;
+    sigset_t blocked, now;
+    stack_t stack;
+    // SIGPIPE keeps its default, which ends the process.
+    sigfillset(&blocked);
+    sigdelset(&blocked, SIGPIPE);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
+    sigprocmask(SIG_SETMASK, NULL, &blocked);
+    for (int i = 1; i < NSIG; i++) sigaction(i, NULL, &before[i]);
+
+    // The collector has to stop a thread that is busy in the library.
+    shared = open_handle();
+    CHECK(entries("/proc/self/task") == 1);
+    pthread_t busy = start(keep_asking);
+    collect_garbage(NULL);
+    is_over = 1;
+    CHECK(sigprocmask(SIG_SETMASK, NULL, &now) == 0 && sigaltstack(NULL, &stack) == 0 && stack.ss_flags == SS_DISABLE);
+    join(busy);
+    for (int i = 1; i < NSIG; i++) {
+        if (sigaction(i, NULL, &after) != 0) continue;
+        CHECK(after.sa_handler == before[i].sa_handler && after.sa_flags == before[i].sa_flags);
+        CHECK(sigismember(&now, i) == sigismember(&blocked, i));
+    }
+}
+
+static void jump_out(int number) { siglongjmp(way_out, number); }
+static void crash(void) { *(volatile char *)mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1; }
+
+static void own_handlers(void)
+{
+    signal(SIGSEGV, jump_out);
+    signal(SIGCHLD, jump_out);
+    shared = open_handle();
+    in_callback = crash;
+    int number = sigsetjmp(way_out, 1);
+    if (number == 0) use(shared);
+    CHECK(number == SIGSEGV);
+    in_callback = NULL;
+
+    pid_t child;
+    if (sigsetjmp(way_out, 1) == 0) {
+        if (fork() == 0) _exit(7);
+        for (;;) pause();
+    }
+    CHECK((child = wait(&number)) > 0 && WEXITSTATUS(number) == 7);
+    collect_garbage(NULL);
+    ask(shared);
+}
+
+static void leave_by_longjmp(void) { siglongjmp(way_out, 1); }
+
+static void longjmp_from_callback(void)
+{
+    shared = open_handle();
+    for (volatile int i = 0; i < 3; i++) {
+        in_callback = leave_by_longjmp;
+        CHECK(quorum_trackstart(shared, CS_TRACK_CURRENT) == CS_OK);
+        if (sigsetjmp(way_out, 0) == 0) CHECK(quorum_dispatch(shared, CS_DISPATCH_BLOCKING) == 0);
+        in_callback = NULL;
+        join(start(collect_garbage));
+        use(shared);
+    }
+}
+
+static void cancel(void)
+{
+    pthread_t thread = start_dispatching();
+    CHECK(pthread_cancel(thread) == 0 && join(thread) == PTHREAD_CANCELED);
+    collect_garbage(NULL);
+    use(shared);
+}
+
+static void finalize_while_dispatching(void)
+{
+    pthread_t thread = start_dispatching();
+    CHECK(quorum_finalize(shared) == CS_OK && join(thread) == (void *)CS_ERR_BAD_HANDLE);
+}
+
+static atomic_int busy_handlers;
+
+static void ask_in_handler(int number)
+{
+    int quorate = 0;
+    cs_error_t error = quorum_getquorate(shared, &quorate);
+    CHECK(error == CS_ERR_BUSY || (error == CS_OK && quorate == 1));
+    busy_handlers += error == CS_ERR_BUSY;
+    sem_post(&is_ready);
+}
+
+static void call_from_handler(void)
+{
+    shared = open_handle();
+    signal(SIGUSR1, ask_in_handler);
+    pthread_t thread = start(keep_asking);
+    sem_wait(&is_ready);
+    while (busy_handlers < 20) pthread_kill(thread, SIGUSR1), sem_wait(&is_ready);
+    is_over = 1;
+    join(thread);
+}
+
+static void go_on_with_inherited_handle(void)
+{
+    use(shared);
+    collect_garbage(NULL);
+    join(start(collect_garbage));
+    use(shared);
+}
+
+static void forks(void)
+{
+    shared = open_handle();
+    // A thread that has ended does not count.
+    join(start(collect_garbage));
+    in_child(go_on_with_inherited_handle);
+    use(shared);
+}
+
+static void becomes_daemon(void)
+{
+    shared = open_handle();
+    CHECK(daemon(0, 1) == 0);
+    go_on_with_inherited_handle();
+}
+
+static void is_refused(void)
+{
+    int quorate = 0;
+    quorum_handle_t handle;
+    CHECK(quorum_getquorate(shared, &quorate) == CS_ERR_LIBRARY && try_open(&handle) == CS_ERR_LIBRARY);
+}
+
+static void fork_beside_threads(void)
+{
+    start_dispatching();
+    in_child(is_refused);
+    ask(shared);
+}
+
+static void small_stacks(void)
+{
+    // The first call, which starts .NET, is on a small stack too.
+    pthread_t first = start(collect_garbage), second = start(collect_garbage);
+    join(first), join(second);
+}
+
+static void on_other_stack(void) { collect_garbage(NULL); }
+
+static void coroutine(void)
+{
+    static char stack[65536];
+    ucontext_t caller, other;
+    shared = open_handle();
+    getcontext(&other);
+    other.uc_stack = (stack_t){ .ss_sp = stack, .ss_size = sizeof stack };
+    other.uc_link = &caller;
+    makecontext(&other, on_other_stack, 0);
+    CHECK(swapcontext(&caller, &other) == 0);
+    use(shared);
+}
+
+static void threads_on_one_handle(void)
+{
+    pthread_t threads[8];
+    shared = open_handle();
+    for (int i = 0; i < 8; i++) threads[i] = start(keep_asking), sem_wait(&is_ready);
+    collect_garbage(NULL);
+    is_over = 1;
+    for (int i = 0; i < 8; i++) join(threads[i]);
+}
+
+static void exit_beside_threads(void)
+{
+    start_dispatching();
+    start(keep_asking);
+    sem_wait(&is_ready);
+}
+
+static void finalize_shared(void) { CHECK(quorum_finalize(shared) == CS_OK); }
+static void end_of_thread(void *unused) { finalize_shared(), callbacks++; }
+
+static void *finalize_at_end(void *unused)
+{
+    pthread_key_t key;
+    shared = open_handle();
+    CHECK(pthread_key_create(&key, end_of_thread) == 0 && pthread_setspecific(key, &key) == 0);
+    return NULL;
+}
+
+static void finalize_in_destructors(void)
+{
+    atexit(finalize_shared);
+    join(start(finalize_at_end));
+    CHECK(callbacks == 1);
+    shared = open_handle();
+}
+
+static void keeps_errno(void)
+{
+    errno = EDOM;
+    shared = open_handle();
+    use(shared);
+    CHECK(quorum_dispatch(shared, CS_DISPATCH_ONE_NONBLOCKING) == CS_ERR_TRY_AGAIN && quorum_finalize(shared) == CS_OK);
+    CHECK(errno == EDOM);
+}
+
+static void null_pointers(void)
+{
+    uint32_t type;
+    CHECK(quorum_initialize(NULL, NULL, &type) == CS_ERR_INVALID_PARAM);
+    CHECK(quorum_initialize(&shared, NULL, NULL) == CS_ERR_INVALID_PARAM);
+    shared = open_handle();
+    CHECK(quorum_getquorate(shared, NULL) == CS_ERR_INVALID_PARAM);
+    CHECK(quorum_fd_get(shared, NULL) == CS_ERR_INVALID_PARAM);
+    CHECK(quorum_context_get(shared, NULL) == CS_ERR_INVALID_PARAM);
+}
+
+// Each step of connecting fails once, and the first attempt has no descriptor even to start .NET with.
+static void few_descriptors(void)
+{
+    int open_before = entries("/proc/self/fd");
+    struct rlimit limit, low;
+    getrlimit(RLIMIT_NOFILE, &limit);
+    low = (struct rlimit){ 0, limit.rlim_max };
+    for (; setrlimit(RLIMIT_NOFILE, &low) == 0 && try_open(&shared) != CS_OK; low.rlim_cur++) CHECK(low.rlim_cur < 100);
+
+    // An event can be awaited without a new descriptor.
+    low.rlim_cur = 3;
+    CHECK(setrlimit(RLIMIT_NOFILE, &low) == 0 && quorum_trackstart(shared, CS_TRACK_CURRENT) == CS_OK);
+    CHECK(quorum_dispatch(shared, CS_DISPATCH_ONE) == CS_OK && quorum_finalize(shared) == CS_OK);
+    CHECK(setrlimit(RLIMIT_NOFILE, &limit) == 0 && entries("/proc/self/fd") == open_before);
+}
+
+static void little_address_space(void)
+{
+    struct rlimit limit = { 20 << 20, RLIM_INFINITY };
+    for (cs_error_t error; setrlimit(RLIMIT_AS, &limit) == 0 && (error = try_open(&shared)) != CS_OK;) {
+        CHECK(error == CS_ERR_NO_MEMORY && (limit.rlim_cur += 1 << 20) <= 100 << 20);
+    }
+    collect_garbage(NULL);
+}
+
+// Root's threads are not counted, so this runs as another user.
+static void no_more_threads(void)
+{
+    CHECK(setrlimit(RLIMIT_NPROC, &(struct rlimit){ 0, 0 }) == 0 && fork() < 0);
+    collect_garbage(NULL);
+}
+
+static void without_proc(void)
+{
+    CHECK(access("/proc/self", F_OK) != 0);
+    collect_garbage(NULL);
+}
+
+static void *ask_once(void *unused) { return ask(shared), NULL; }
+
+static void work(long connections)
+{
+    for (long i = 0; i < connections; i++) {
+        use_new_handle(NULL);
+        join(start(ask_once));
+        for (int k = 0; k < 10; k++) ask(shared);
+    }
+}
+
+// COUNT connections, as many threads, and ten times as many calls. In a child, where a thread of .NET would be missing.
+static void work_without_leak(void)
+{
+    work(500);
+    long memory = private_memory();
+    int descriptors = entries("/proc/self/fd");
+    work(count);
+    fprintf(stderr, "%ld KB, and %ld KB after %ld connections\n", memory, private_memory(), count);
+    CHECK(private_memory() < memory + 768 && entries("/proc/self/fd") == descriptors);
+}
+
+static void no_leak(void)
+{
+    shared = open_handle();
+    in_child(work_without_leak);
+}
+
+#define CASE(name) { #name, name }
+
+int main(int length, char **arguments)
+{
+    static const struct { const char *name; void (*run)(void); } cases[] = {
+        CASE(signals), CASE(own_handlers), CASE(longjmp_from_callback), CASE(cancel), CASE(finalize_while_dispatching),
+        CASE(call_from_handler), CASE(forks), CASE(becomes_daemon), CASE(fork_beside_threads), CASE(small_stacks),
+        CASE(coroutine), CASE(threads_on_one_handle), CASE(exit_beside_threads), CASE(finalize_in_destructors),
+        CASE(keeps_errno), CASE(null_pointers), CASE(few_descriptors), CASE(little_address_space),
+        CASE(no_more_threads), CASE(without_proc), CASE(no_leak),
+    };
+    setvbuf(stdout, NULL, _IONBF, 0);
+    sem_init(&is_ready, 0, 0);
+    count = length > 2 ? atol(arguments[2]) : 0;
+    for (size_t i = 0; length > 1 && i < sizeof cases / sizeof *cases; i++) {
+        if (strcmp(arguments[1], cases[i].name) == 0) return cases[i].run(), puts("ok"), 0;
+    }
+    return 64;
+}
