@@ -19,6 +19,11 @@ if [[ -z ${DOTNET_BENCHMARKS_NO_BUILD-} ]]; then
     for project in benchmarks/Quorum.Managed.Benchmarks src/Quorum.Managed.Cli; do
         dotnet build "$project" -c Release -v quiet -nodeReuse:false -p:UseSharedCompilation=false
     done
+    # Without its compiler, the measure "libquorum" is skipped.
+    if [[ ${1-} != micro && ($* != *--only* || $* == *libquorum*) ]] && hash clang ld.lld 2>/dev/null; then
+        MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false deploy/libquorum.sh artifacts/libquorum
+        clang -O2 -o artifacts/libquorum-measure benchmarks/libquorum/measure.c -lquorum -pthread
+    fi
 fi
 
 benchmarks=(dotnet benchmarks/Quorum.Managed.Benchmarks/bin/Release/net10.0/Quorum.Managed.Benchmarks.dll)

@@ -29,6 +29,7 @@ internal static class PairedCommand
         ("event-latency", EventLatencyMeasure.RunAsync),
         ("start-up", StartUpMeasure.RunAsync),
         ("exec", ExecMeasure.RunAsync),
+        ("libquorum", LibquorumMeasure.RunAsync),
     ];
 
     public static async Task<int> RunAsync(string[] args)
