@@ -22,7 +22,8 @@ public sealed class CompatibilityTests
     private string _output = "";
 
     private static IEnumerable<string> Commits =>
-        Directory.GetDirectories(Old).Select(static path => Path.GetFileName(path)!);
+        Directory.GetDirectories(Old).Where(static path => Directory.Exists(Path.Combine(path, "api")))
+            .Select(static path => Path.GetFileName(path)!);
 
     private static IEnumerable<string> Samples =>
         from sample in Directory.GetDirectories(Old, "*", SearchOption.AllDirectories)

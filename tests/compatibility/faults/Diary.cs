@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+
+// What happens to one program, as lines "PROGRAM EVENT" on standard output. compare.py reads them.
+internal sealed class Diary(string program)
+{
+    private const int Pace = 100;
+
+    private static readonly ConcurrentDictionary<string, Diary> All = new();
+    private static readonly Task Fault = Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning);
+
+    public static Diary Of(string program) => All.GetOrAdd(program, static name => new Diary(name));
+
+    public async Task OnceAsync(Func<Task<bool>> call)
+    {
+        await CallAsync(call);
+        Say("over");
+    }
+
+    // Some steps are luckier than others, so only what all calls have in common is compared.
+    public async Task RepeatAsync(Func<Task<bool>> call, CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            await CallAsync(async () =>
+            {
+                try
+                {
+                    return await call();
+                }
+                catch (OperationCanceledException) when (end.IsCancellationRequested)
+                {
+                    throw new Ended();
+                }
+            });
+            await Task.Delay(Pace, CancellationToken.None);
+        }
+
+        Say("over");
+    }
+
+    // One run of the work. It has finished if it ends without having been told to stop.
+    public async Task RunAsync(Func<CancellationToken, Task> work, CancellationToken lost)
+    {
+        Say("start");
+        try
+        {
+            await work(lost);
+        }
+        finally
+        {
+            Say(lost.IsCancellationRequested ? "stopped" : "finished");
+        }
+    }
+
+    public async Task WriteAsync(CancellationToken lost)
+    {
+        while (!lost.IsCancellationRequested)
+        {
+            Say("write");
+            await Task.Delay(Pace, lost);
+        }
+    }
+
+    // Work that leaves an emergency stop on its token.
+    public Task AlarmAsync(CancellationToken lost)
+    {
+        _ = lost.Register(() => Say("alarm"));
+        return Task.CompletedTask;
+    }
+
+    public async Task WaitForFaultAsync(CancellationToken lost)
+    {
+        while (await Task.WhenAny(Fault, Task.Delay(Pace, lost)) != Fault)
+        {
+            lost.ThrowIfCancellationRequested();
+            Say("waits");
+        }
+    }
+
+    private async Task CallAsync(Func<Task<bool>> call)
+    {
+        Say("call");
+        try
+        {
+            Say($"result {await call()}");
+        }
+        catch (Ended)
+        {
+        }
+        catch (Exception e)
+        {
+            Say($"result {(e is OperationCanceledException ? nameof(OperationCanceledException) : e.GetType().Name)}");
+        }
+    }
+
+    private void Say(string what) => Console.WriteLine($"{program} {what}");
+
+    private sealed class Ended : Exception;
+}

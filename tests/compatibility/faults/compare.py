@@ -1,0 +1,358 @@
+#!/usr/bin/env python3
+"""Runs the same programs with two releases through the same faults, and compares what happens to them.
+
+    sudo tests/compatibility/faults/compare.py [--short] [--former COMMIT] [--today COMMIT] [FAULT..]
+
+Both releases run at the same time on node 1 of one real cluster, with three nodes and corosync's own timing. The
+programs are those of Program.cs, and quorum exec. A commit is built from the git history, into artifacts/releases. A
+folder in its place is a checkout that has been built; today's release is this checkout unless you name another one.
+
+A busy machine can make any one program lose its lease. So a fault is played up to three times, and a difference counts
+if it shows each time. It is then a bug, or it is intended and belongs into CHANGELOG.md and into INTENDED below.
+
+Exit codes: 0 no other differences, 1 differences, 2 it could not run, 3 the git history lacks a commit.
+"""
+import argparse
+import collections
+import fnmatch
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+FORMER = 'ad36c5f'  # 0.3.0
+TRIES = 3
+PATIENCE = 120
+
+# Times that differ by less are the same. A lease is renewed about once a second, and each program has its own.
+TOLERANCE = 1.5
+
+# Programs, fact, the former release's value, today's. A time can be "longer" and "shorter".
+INTENDED = [
+    # The token of finished work is cancelled when others may act: at once in an election, else on a loss of quorum.
+    ('leader-alarm', 'emergency stop', 'never', 'after the work'),
+    ('*-alarm', 'emergency stop', 'never', 'after the fault'),
+    # Work that has outlived its grace no longer holds up the end of the process.
+    ('host-hung', 'wrote for', 'longer', 'shorter'),
+]
+
+PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType>
+    <TargetFramework>net10.0</TargetFramework>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <Nullable>enable</Nullable>
+    <InvariantGlobalization>true</InvariantGlobalization>
+    <GenerateDependencyFile>false</GenerateDependencyFile>
+  </PropertyGroup>
+  <ItemGroup>
+    <Compile Include="{sources}/*.cs" />
+    <FrameworkReference Include="Microsoft.AspNetCore.App" />
+    <Reference Include="{libraries}/Quorum.Managed*.dll" Private="false" />
+  </ItemGroup>
+</Project>
+"""
+
+# The command of exec. It says what the work of Program.cs says.
+COMMAND = ('trap "echo $0 stopped; exit" TERM; echo $0 start; '
+           'while :; do echo $0 write; sleep 0.1 & wait $!; done')
+EXECS = {'exec-live': ['--restart'], 'exec-once': [], 'exec-strict': ['--restart', '--strict'],
+         'exec-leader': ['--restart', '--leader', '{name}-exec']}
+
+
+def fail(code, message):
+    print(f'compare: {message}', file=sys.stderr)
+    sys.exit(code)
+
+
+def run(*command, **options):
+    result = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                            text=True, check=False, **options)
+    if result.returncode != 0:
+        fail(2, f'{" ".join(result.args)} has failed:\n{result.stdout}')
+
+
+def cluster(*words):
+    run(ROOT / 'tests/cluster', *words)
+
+
+def build(project, *options):
+    run('dotnet', 'build', project, '-c', 'Release', '-p:RunAnalyzers=false', '-v', 'quiet', *options)
+
+
+def output(checkout, project):
+    return checkout / f'src/Quorum.Managed.{project}/bin/Release/net10.0'
+
+
+def check_out(release, projects):
+    """The folder of a release in which these projects are built."""
+    if os.path.isdir(release):
+        checkout = pathlib.Path(release).resolve()
+        for project in projects:
+            if not output(checkout, project).is_dir():
+                fail(2, f'build it first: dotnet build {checkout}/src/Quorum.Managed.{project} -c Release')
+        return checkout
+
+    checkout = ROOT / 'artifacts/releases' / release
+    if not checkout.is_dir():
+        archive = subprocess.run(['git', '-C', ROOT, 'archive', release], capture_output=True, check=False)
+        if archive.returncode != 0:
+            fail(3, f'the git history lacks {release}. In a shallow clone, run: git fetch --unshallow')
+        checkout.mkdir(parents=True)
+        subprocess.run(['tar', '-x', '-C', checkout], input=archive.stdout, check=True)
+    for project in projects:
+        if not (output(checkout, project) / ('quorum.dll' if project == 'Cli' else 'Quorum.Managed.dll')).exists():
+            build(checkout / f'src/Quorum.Managed.{project}')
+    return checkout
+
+
+def compile_programs(former):
+    folder = ROOT / 'artifacts/releases/programs'
+    folder.mkdir(parents=True, exist_ok=True)
+    text = PROJECT.format(sources=HERE, libraries=output(former, 'Hosting'))
+    project = folder / 'Compared.csproj'
+    if not project.exists() or project.read_text() != text:
+        project.write_text(text)
+    build(project, '-p:ImportDirectoryBuildProps=false', '-p:ImportDirectoryPackagesProps=false')
+    return folder / 'bin/Release/net10.0'
+
+
+class Release:
+    """The commands that start the programs with one release."""
+
+    def __init__(self, name, checkout, programs, folder, short):
+        shutil.copytree(programs, folder)
+        for library in output(checkout, 'Hosting').glob('Quorum.Managed*.dll'):
+            shutil.copy(library, folder)
+        self.commands = {'process': ['dotnet', folder / 'Compared.dll', name]}
+        if not short:
+            shutil.copytree(output(checkout, 'Cli'), folder / 'command')
+            self.commands['host-hung'] = ['dotnet', folder / 'Compared.dll', name, 'hung']
+            for program, options in EXECS.items():
+                self.commands[program] = [folder / 'command/quorum', 'exec',
+                                          *(option.format(name=name) for option in options),
+                                          '--', 'sh', '-c', COMMAND, program]
+
+
+class Trial:
+    """The programs of one release during one fault."""
+
+    def __init__(self, release):
+        self.events = collections.defaultdict(list)
+        self.lock = threading.Lock()
+        self.processes, self.readers = {}, []
+        for name, command in release.commands.items():
+            self.processes[name] = subprocess.Popen(
+                [ROOT / 'tests/cluster', 'exec', '1', 'setpriv', '--pdeathsig', 'KILL', *command], text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+            self.readers.append(threading.Thread(target=self.read, args=(name,), daemon=True))
+            self.readers[-1].start()
+
+    def read(self, name):
+        for line in self.processes[name].stdout:
+            self.add(*line.strip().split(' ', 1))
+        self.add(name, f'exit {self.processes[name].wait()}')
+
+    def add(self, program, event):
+        with self.lock:
+            self.events[program].append((time.monotonic(), event))
+
+    def idle(self, since):
+        """The programs that have not ended, and have done nothing since then."""
+        with self.lock:
+            last = {program: events[-3:] for program, events in self.events.items()}
+        missing = [name for name in self.processes if name not in last and (name != 'process' or not last)]
+        return missing + [
+            program for program, events in last.items()
+            if not any(event == 'over' or event.startswith('exit') for _, event in events)
+            and not any(at > since and event in ('write', 'waits', 'finished') for at, event in events)
+            and not (program == 'host-import' and events[-1][1] == 'finished')]
+
+    def announce_fault(self):
+        for process in self.processes.values():
+            try:
+                process.stdin.write('\n')
+                process.stdin.flush()
+            except BrokenPipeError:
+                pass
+
+    def signal(self, number):
+        for process in self.processes.values():
+            process.send_signal(number)
+
+    def end(self, patience):
+        deadline = time.monotonic() + patience
+        for reader in self.readers:
+            reader.join(max(0, deadline - time.monotonic()))
+        self.signal(signal.SIGKILL)
+        for reader in self.readers:
+            reader.join(PATIENCE)
+
+
+def facts(events, fault, over):
+    """What is compared of one program. The fault lasted from one of these times to the other."""
+    found, runs = {}, 0
+    for _, event in events:
+        runs = 0 if event == 'call' else runs + (event == 'finished')
+        if runs:
+            found['most runs to the end in one call'] = max(runs, found.get('most runs to the end in one call', 0))
+    for word, fact in ('result', 'returned or threw'), ('exit', 'exit code'):
+        if values := sorted({event.split()[1] for _, event in events if event.startswith(word)}):
+            found[fact] = ', '.join(values)
+    if alarms := [at for at, event in events if event == 'alarm']:
+        found['emergency stop'] = 'after the work' if alarms[0] < fault else 'after the fault'
+    if any(event == 'write' for _, event in events):
+        later = [(at, event) for at, event in events if at > fault]
+        again = next((at for at, event in later if event == 'start'), None)
+        last = max((at for at, event in later if event == 'write' and (again is None or at < again)), default=fault)
+        found['started again'] = 'no' if again is None else 'yes'
+        found['wrote for'] = 'all the time' if over and last > over - 0.5 else round(last - fault, 1)
+    return found
+
+
+def wait_until_all_work(trials):
+    """Returns the programs that still do nothing when the patience ends."""
+    start = time.monotonic()
+    while True:
+        time.sleep(0.2)
+        idle = [program for trial in trials for program in trial.idle(max(start, time.monotonic() - 0.5))]
+        if not idle or time.monotonic() > start + PATIENCE:
+            return idle
+
+
+def node_dies(_):
+    cluster('kill', 3)
+    cluster('wait', '1 2', 'yes')
+    cluster('start', 3)
+
+
+def corosync_hangs(_):
+    cluster('pause', 1)
+    time.sleep(2.5)
+    cluster('continue', 1)
+
+
+def cut(_):
+    cluster('partition', '1', '2 3')
+    cluster('wait', '1', 'no')
+    time.sleep(10)
+    cluster('heal')
+
+
+def stall(trials):
+    """What a very busy machine does to a process."""
+    for trial in trials:
+        trial.signal(signal.SIGSTOP)
+    time.sleep(3.5)
+    for trial in trials:
+        trial.signal(signal.SIGCONT)
+
+
+# Each of them ends with SIGTERM. "none" shows what the load of this machine does.
+FAULTS = {'hang': corosync_hangs, 'death': node_dies, 'cut': cut, 'stall': stall, 'none': lambda _: time.sleep(15),
+          'sigterm': None}
+
+
+def play(fault, releases):
+    """Returns the facts by program, for each release."""
+    trials = [Trial(release) for release in releases]
+    patience = 0
+    try:
+        if idle := wait_until_all_work(trials):
+            print(f'  before the fault, these did not work: {" ".join(idle)}')
+        start, over = time.monotonic(), None
+        if FAULTS[fault]:
+            for trial in trials:
+                trial.announce_fault()
+            FAULTS[fault](trials)
+            cluster('wait', '1 2 3', 'yes')
+            time.sleep(1)
+            if idle := wait_until_all_work(trials):
+                print(f'  after the fault, these did not work: {" ".join(idle)}')
+            over = time.monotonic()
+        for trial in trials:
+            trial.signal(signal.SIGTERM)
+        patience = PATIENCE
+    finally:
+        for trial in trials:
+            trial.end(patience)
+    return [{program: facts(events, start, over) for program, events in trial.events.items()} for trial in trials]
+
+
+def differences(former, today):
+    """The values of both releases by program and fact, where they differ without intent."""
+    found = {}
+    for program in sorted(former.keys() | today.keys()):
+        then, now = former.get(program, {}), today.get(program, {})
+        for fact in sorted(then.keys() | now.keys()):
+            values = kinds = then.get(fact, 'never'), now.get(fact, 'never')
+            if all(isinstance(value, float) for value in values):
+                gain = values[0] - values[1]
+                kinds = ('same', 'same') if abs(gain) < TOLERANCE else (
+                    ('longer', 'shorter') if gain > 0 else ('shorter', 'longer'))
+            if kinds[0] != kinds[1] and not any(
+                    fnmatch.fnmatch(program, programs) and tuple(rest) == (fact, *kinds)
+                    for programs, *rest in INTENDED):
+                found[program, fact] = values
+    return found
+
+
+def compare(fault, releases, verbose):
+    lasting = None
+    for _ in range(TRIES):
+        former, today = play(fault, releases)
+        if verbose:
+            for program in sorted(today):
+                print(f'  {program}: ' + '; '.join(
+                    f'{fact} {former.get(program, {}).get(fact, "never")} | {value}'
+                    for fact, value in today[program].items()))
+        found = differences(former, today)
+        lasting = found if lasting is None else {key: found[key] for key in found if key in lasting}
+        if not lasting:
+            break
+    print(f'{fault}: {len(today)} programs, {len(lasting)} differences', flush=True)
+    for (program, fact), (then, now) in lasting.items():
+        print(f'  {program}, {fact}: {then} with the former release, {now} today', flush=True)
+    return not lasting
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('faults', nargs='*', metavar='FAULT', help=f'{", ".join(FAULTS)}; default: all')
+    parser.add_argument('--former', default=FORMER, metavar='COMMIT')
+    parser.add_argument('--today', default=str(ROOT), metavar='COMMIT')
+    parser.add_argument('--short', action='store_true', help='one process for each release, and the fault "hang"')
+    parser.add_argument('--verbose', action='store_true', help='print all facts, as FORMER | TODAY')
+    arguments = parser.parse_args()
+    if unknown := set(arguments.faults) - set(FAULTS):
+        parser.error(f'{unknown.pop()} is no fault. Choose from: {", ".join(FAULTS)}')
+    if os.geteuid() != 0:
+        fail(2, 'a cluster needs root')
+
+    projects = ['Hosting'] if arguments.short else ['Hosting', 'Cli']
+    checkouts = {'former': check_out(arguments.former, projects), 'today': check_out(arguments.today, projects)}
+    programs = compile_programs(checkouts['former'])
+    with tempfile.TemporaryDirectory(prefix='quorum-compare-') as folder:
+        releases = [Release(name, checkout, programs, pathlib.Path(folder, name), arguments.short)
+                    for name, checkout in checkouts.items()]
+        # The programs must reach this cluster, and no other.
+        os.environ.pop('QUORUM_ENDPOINT', None)
+        os.environ.update(CLUSTER_DIR=f'{folder}/cluster', CLUSTER_TOKEN='default', CLUSTER_SHM='private',
+                          CLUSTER_SHM_SIZE='2g', CLUSTER_TIMEOUT=str(PATIENCE))
+        # The guard removes the cluster when this process ends in any way.
+        with subprocess.Popen([ROOT / 'tests/cluster', 'guard'], stdin=subprocess.PIPE, start_new_session=True):
+            cluster('up', 3)
+            faults = arguments.faults or (['hang'] if arguments.short else FAULTS)
+            results = [compare(fault, releases, arguments.verbose) for fault in faults]
+    sys.exit(0 if all(results) else 1)
+
+
+if __name__ == '__main__':
+    main()
