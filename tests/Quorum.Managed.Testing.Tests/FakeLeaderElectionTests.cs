@@ -92,4 +92,29 @@ public sealed class FakeLeaderElectionTests
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => running);
     }
+
+    // Neither line compiles if Lead has an overload.
+    [Test]
+    public async Task Lead_is_one_method()
+    {
+        await using FakeLeaderElection election = new();
+        election.Lead(default);
+        Delegate lead = election.Lead;
+        _ = lead.DynamicInvoke(7ul);
+        Assert.That(await election.RunWhileLeaderAsync(static (term, _) =>
+        {
+            Assert.That(term.FencingToken, Is.EqualTo(8));
+            return Task.CompletedTask;
+        }));
+    }
+
+    [Test]
+    public async Task Handler_that_throws_at_the_end_of_a_term_does_not_keep_a_resignation_waiting()
+    {
+        await using FakeLeaderElection election = new();
+        election.Lead();
+        election.Changed += static (_, _) => throw new FormatException();
+        Assert.That(await election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask));
+        await Wait.ForAsync(election.ResignAsync());
+    }
 }

@@ -168,7 +168,14 @@ internal sealed class SharedTerm : IActingPeriod
     {
         Stop();
         await _link.DisposeAsync().ConfigureAwait(false);
-        await Term.EndAsync(GoesOn).ConfigureAwait(false);
-        _ended.SetResult();
+        try
+        {
+            await Term.EndAsync(GoesOn).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The next term, and whoever resigns, would otherwise wait forever.
+            _ended.SetResult();
+        }
     }
 }
