@@ -26,6 +26,16 @@ public sealed class TypedSettingsTests
         Assert.That(warnings[0], Does.StartWith(key + " ").And.Contains(meant is null ? "Settings" : $"mean {meant}?"));
     }
 
+    [TestCase("Quorum://MaxStaleness")]
+    [TestCase("Quorum:_ReconnectDelay")]
+    [TestCase("Quorum:#Name")]
+    [TestCase("Quorum:")]
+    [TestCase("Quorum:AdditionalTrustedUids://")]
+    [TestCase("//Quorum:MaxStaleness")]
+    [TestCase("_Quorum_Assurance")]
+    public async Task Key_that_is_commented_out_is_left_alone(string key) =>
+        Assert.That(await StartAsync([(key, "5s")], AddMonitor), Is.Empty);
+
     [Test]
     public async Task Mistyped_section_is_logged()
     {
