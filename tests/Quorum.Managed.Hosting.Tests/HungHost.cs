@@ -1,0 +1,154 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>The ways in which work can hang, and can keep its process alive.</summary>
+public enum Hang
+{
+    BlocksItsThread,
+    CatchesEveryException,
+    IgnoresTheToken,
+    BlocksBeforeItsFirstAwait,
+    BlocksInACallback,
+    BlocksThePool,
+    BlocksInDispose,
+    HasAForegroundThread,
+    BlocksAnotherService,
+    BlocksAHandlerOfTheExit,
+}
+
+/// <summary>
+/// This assembly as a program, for <see cref="HungWorkTests"/>: a host whose work hangs. The arguments are the
+/// endpoint, the <see cref="Hang"/>, and "Quorate" or a <see cref="LeaderSource"/> with the election's name. A line
+/// "stop" or "dispose" ends the host.
+/// </summary>
+internal static class HungHost
+{
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(300);
+    private static readonly ManualResetEventSlim Never = new();
+    private static Hang _hang;
+
+    public static async Task Main(string[] args)
+    {
+        _hang = Enum.Parse<Hang>(args[1]);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddHostedService<Other>();
+        if (Enum.TryParse(args[2], out LeaderSource source))
+        {
+            builder.Services.AddLeaderElection(
+                args[3], settings => (settings.Endpoint, settings.Source) = (args[0], source));
+            builder.Services.AddHostedService<Leader>();
+        }
+        else
+        {
+            builder.Services.AddQuorumMonitor(settings => settings.Endpoint = args[0]);
+            builder.Services.AddHostedService<Quorate>();
+        }
+
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        Task shutdown = host.WaitForShutdownAsync();
+        Task<string?> line = Task.Factory.StartNew(
+            Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (await Task.WhenAny(shutdown, line) == line)
+        {
+            if (await line == "dispose")
+            {
+                return;
+            }
+
+            host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        }
+
+        await shutdown;
+    }
+
+    private static async Task WorkAsync(CancellationToken lost)
+    {
+        using CancellationTokenRegistration callback = _hang == Hang.BlocksInACallback ? lost.Register(Block) : default;
+        if (_hang == Hang.BlocksAHandlerOfTheExit)
+        {
+            AppDomain.CurrentDomain.ProcessExit += static (_, _) => Block();
+        }
+        else if (_hang == Hang.HasAForegroundThread)
+        {
+            new Thread(Block) { IsBackground = false }.Start();
+        }
+
+        Console.WriteLine("works");
+        if (_hang == Hang.BlocksBeforeItsFirstAwait)
+        {
+            Block();
+        }
+
+        await Task.Yield();
+        switch (_hang)
+        {
+            case Hang.BlocksItsThread:
+                Block();
+                break;
+            case Hang.BlocksThePool:
+                await Task.WhenAll(Enumerable.Range(0, 50).Select(static _ => Task.Run(Block, CancellationToken.None)));
+                break;
+            case Hang.BlocksInACallback:
+                // The registration's Dispose waits for the callback.
+                await Task.Delay(Timeout.Infinite, lost);
+                break;
+            case Hang.CatchesEveryException:
+                while (true)
+                {
+                    await Task.Delay(Timeout.Infinite, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    _ = Never.Wait(Grace, CancellationToken.None);
+                }
+
+            default:
+                await Task.Delay(Timeout.Infinite, CancellationToken.None);
+                break;
+        }
+    }
+
+    private static void Block() => Never.Wait();
+
+    private static void BlockIf(Hang hang)
+    {
+        if (_hang == hang)
+        {
+            Block();
+        }
+    }
+
+    private sealed class Leader(ILeaderElection election) : LeaderBackgroundService(election, new() { Grace = Grace })
+    {
+        public override void Dispose()
+        {
+            base.Dispose();
+            BlockIf(Hang.BlocksInDispose);
+        }
+
+        protected override Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost) => WorkAsync(lost);
+    }
+
+    private sealed class Quorate(IQuorumMonitor monitor) : QuorateBackgroundService(monitor, new() { Grace = Grace })
+    {
+        public override void Dispose()
+        {
+            base.Dispose();
+            BlockIf(Hang.BlocksInDispose);
+        }
+
+        protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) => WorkAsync(quorumLost);
+    }
+
+    // It stops after the work's service, and may wait for a lock that the work holds.
+    private sealed class Other : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken)
+        {
+            BlockIf(Hang.BlocksAnotherService);
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>
+/// Ways in which work hangs, with ways in which a host ends. Each case is a process, so each way comes only once or
+/// twice. QUORUM_LONG=1 plays all pairs for both kinds of service.
+/// </summary>
+[Parallelizable(ParallelScope.Children)]
+public sealed class HungWorkTests
+{
+    private const int Killed = 128 + NodeProcess.Kill;
+
+    public enum Ending
+    {
+        Cut,
+        Sigterm,
+        StopApplication,
+        Dispose,
+        Standby,
+    }
+
+    // Pacemaker's standby does not concern quorum.
+    private static IEnumerable<TestCaseData> Cases =>
+        from hang in Enum.GetValues<Hang>()
+        from ending in Enum.GetValues<Ending>()
+        from leads in (bool[])[true, false]
+        where leads || ending != Ending.Standby
+        where Environment.GetEnvironmentVariable("QUORUM_LONG") == "1"
+            || ((int)ending == ((int)hang + (3 * ((int)hang / 5))) % 5
+                && leads == ((int)hang % 2 == 0 || ending == Ending.Standby))
+        select new TestCaseData(hang, ending, leads);
+
+    [TestCaseSource(nameof(Cases))]
+    public async Task Process_ends_when_work_has_outlived_its_grace(Hang hang, Ending ending, bool leads)
+    {
+        string name = "hung-" + Guid.NewGuid().ToString("N");
+        string key = "quorum_managed.leader." + name;
+        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        nodes[1].SetKey(key, ending == Ending.Standby ? CmapValue.Of("version=1 token=7 since=1") : null);
+        string kind = !leads ? "Quorate" : ending == Ending.Standby ? "Pacemaker" : "Election";
+        await using NodeProcess host = NodeProcess.Start(
+            ["dotnet", typeof(HungHost).Assembly.Location, nodes[1].Endpoint, $"{hang}", kind, name],
+            [],
+            keepOutput: true);
+        try
+        {
+            Assert.That(await host.ReadLineAsync(Wait.Bound), Is.EqualTo("works"), host.Error);
+            Stopwatch since = Stopwatch.StartNew();
+            switch (ending)
+            {
+                case Ending.Cut:
+                    nodes.Cluster.Partition([1]);
+                    break;
+                case Ending.Sigterm:
+                    host.Signal(NodeProcess.Terminate);
+                    break;
+                case Ending.Standby:
+                    nodes[1].SetKey(key, null);
+                    break;
+                default:
+                    await host.WriteLineAsync(ending == Ending.Dispose ? "dispose" : "stop");
+                    break;
+            }
+
+            CommandResult end = await host.WaitAsync(Wait.Bound);
+            await TestContext.Out.WriteLineAsync($"exit code {end.ExitCode} after {since.Elapsed.TotalSeconds:F1} s");
+
+            // On a busy machine the work can lose its term before the host is asked to end.
+            Assert.That(
+                end.ExitCode,
+                ending is Ending.Cut or Ending.Standby ? Is.AnyOf(1, Killed) : Is.AnyOf(0, 1, Killed),
+                end.Error);
+        }
+        finally
+        {
+            File.Delete("/dev/shm/quorum_managed.election." + name);
+        }
+    }
+}

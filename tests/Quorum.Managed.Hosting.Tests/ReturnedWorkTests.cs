@@ -1,0 +1,45 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Quorum.Managed.Testing;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>A leader's work that returns, as when it has only started a timer.</summary>
+public sealed class ReturnedWorkTests
+{
+    [Test]
+    public async Task Work_that_returns_while_its_term_goes_on_is_warned_of()
+    {
+        string[] warnings = await RunAsync(static (_, _) => Task.CompletedTask);
+        Assert.That(warnings, Has.Length.EqualTo(1));
+        Assert.That(warnings[0], Does.StartWith("Job has returned").And.Contain("given up the lead of billing"));
+    }
+
+    [Test]
+    public async Task Work_that_returns_because_it_has_resigned_is_not() =>
+        Assert.That(await RunAsync(static (election, lost) => election.ResignAsync(lost)), Is.Empty);
+
+    private static async Task<string[]> RunAsync(Func<ILeaderElection, CancellationToken, Task> work)
+    {
+        FakeLogger logger = new();
+        await using FakeLeaderElection election = new("billing");
+        using Job job = new(election, logger, work);
+        election.Lead();
+        await job.StartAsync(CancellationToken.None);
+        await Wait.ForAsync(job.ExecuteTask!);
+        return
+        [
+            .. logger.Collector.GetSnapshot().Where(static line => line.Level == LogLevel.Warning)
+                .Select(static line => line.Message),
+        ];
+    }
+
+    private sealed class Job(
+        ILeaderElection election, ILogger logger, Func<ILeaderElection, CancellationToken, Task> work)
+        : LeaderBackgroundService(election, new() { Restart = false }, logger)
+    {
+        protected override Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost) =>
+            work(Election, lost);
+    }
+}
