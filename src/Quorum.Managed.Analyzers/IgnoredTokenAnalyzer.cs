@@ -22,70 +22,21 @@ public sealed class IgnoredTokenAnalyzer : DiagnosticAnalyzer
     {
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.EnableConcurrentExecution();
-        context.RegisterOperationAction(AnalyzeCall, OperationKind.Invocation);
-        context.RegisterOperationAction(AnalyzeService, OperationKind.MethodBody);
+        context.RegisterOperationAction(Analyze, OperationKind.Invocation, OperationKind.MethodBody);
     }
 
-    private static void AnalyzeCall(OperationAnalysisContext context)
+    private static void Analyze(OperationAnalysisContext context)
     {
-        IInvocationOperation call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod.Name != "RunWhileQuorateAsync" || !Rules.IsOurs(call.TargetMethod.ContainingType))
+        foreach (Work work in Work.Find(context, "Quorate"))
         {
-            return;
-        }
-
-        foreach (IOperation work in call.Arguments
-            .Select(static argument => argument.Value)
-            .OfType<IDelegateCreationOperation>()
-            .Select(static created => created.Target)
-            .Where(work => Ignores(work, call.SemanticModel!)))
-        {
-            context.ReportDiagnostic(Diagnostic.Create(Rules.IgnoredToken, work.Syntax.GetLocation()));
+            if (!work.UsesToken
+                && work.Body.Descendants().Any(GoesOn)
+                && !WatchesQuorum(work.Body, context.Operation.SemanticModel!, []))
+            {
+                context.ReportDiagnostic(Diagnostic.Create(Rules.IgnoredToken, work.Location));
+            }
         }
     }
-
-    private static void AnalyzeService(OperationAnalysisContext context)
-    {
-        if (context.ContainingSymbol is not IMethodSymbol { Name: "ExecuteWhileQuorateAsync", IsOverride: true } method)
-        {
-            return;
-        }
-
-        IMethodSymbol first = method;
-        while (first.OverriddenMethod is { } overridden)
-        {
-            first = overridden;
-        }
-
-        IOperation body = context.Operation;
-        if (Rules.IsOurs(first.ContainingType, ".Hosting") && Ignores(method, body, body.SemanticModel!))
-        {
-            context.ReportDiagnostic(Diagnostic.Create(Rules.IgnoredToken, method.Locations[0]));
-        }
-    }
-
-    private static bool Ignores(IOperation work, SemanticModel model) => work switch
-    {
-        IAnonymousFunctionOperation lambda => Ignores(lambda.Symbol, lambda.Body, model),
-        IMethodReferenceOperation { IsVirtual: false, Method.OriginalDefinition: { } method } =>
-            Ignores(method, Body(method, model), model),
-        _ => false,
-    };
-
-    // The body of a method, if the method is in the file that is being analysed. Methods in other files are not
-    // followed.
-    private static IOperation? Body(IMethodSymbol method, SemanticModel model) =>
-        method.DeclaringSyntaxReferences.FirstOrDefault() is { } declared && declared.SyntaxTree == model.SyntaxTree
-            ? model.GetOperation(declared.GetSyntax())
-            : null;
-
-    private static bool Ignores(IMethodSymbol work, IOperation? body, SemanticModel model) =>
-        body is not null
-        && work.Parameters.FirstOrDefault(static each => each.Type.Name == "CancellationToken") is { } token
-        && !body.Descendants().OfType<IParameterReferenceOperation>()
-            .Any(reference => SymbolEqualityComparer.Default.Equals(reference.Parameter, token))
-        && body.Descendants().Any(GoesOn)
-        && !WatchesQuorum(body, model, []);
 
     // Whether work that contains this operation can take a long time.
     private static bool GoesOn(IOperation operation) => operation switch
@@ -116,7 +67,7 @@ public sealed class IgnoredTokenAnalyzer : DiagnosticAnalyzer
 
     private static bool WatchesQuorum(IMethodSymbol method, SemanticModel model, HashSet<ISymbol> followed) =>
         followed.Add(method.OriginalDefinition)
-        && Body(method.OriginalDefinition, model) is { } body
+        && Work.BodyOf(method.OriginalDefinition, model) is { } body
         && WatchesQuorum(body, model, followed);
 
     private static bool IsMonitor(IOperation operation) =>
