@@ -125,8 +125,8 @@ internal static class QuorumStateNames
         QuorumUnknownReason.Disconnected => "there is no connection to corosync",
         QuorumUnknownReason.NotStarted or QuorumUnknownReason.Starting => "corosync has not answered yet",
         QuorumUnknownReason.Stale => "corosync does not answer",
-        QuorumUnknownReason.Settling => "corosync says quorate, and that has yet to be proved",
-        QuorumUnknownReason.Stopped => "nobody asks corosync any more",
+        QuorumUnknownReason.Settling => "corosync says quorate, but that may be outdated",
+        QuorumUnknownReason.Stopped => "the monitor has stopped",
         QuorumUnknownReason.NoQuorumProvider => "corosync has no quorum provider",
         QuorumUnknownReason.LeaseExpired =>
             "corosync says quorate, and no token proves that the other nodes still know this one",

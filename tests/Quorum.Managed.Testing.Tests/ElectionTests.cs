@@ -146,7 +146,24 @@ public sealed class ElectionTests
         await using LeaderElection election = new(_name, OptionsFor(_nodes.Simulators.First()));
         Task<bool> run = election.RunWhileLeaderAsync(
             static (_, _) => Task.CompletedTask, new() { Grace = TimeSpan.FromSeconds(1.95) });
-        Assert.That(() => Wait.ForAsync(run), Throws.InvalidOperationException.With.Message.Contains("2.0 s"));
+        Assert.That(
+            () => Wait.ForAsync(run),
+            Throws.InvalidOperationException.With.Message.Contains("of 1.95 s").And.Message.Contains("is 1.9 s"));
+    }
+
+    // No consensus makes a term longer than 2 s, so the message does not advise one.
+    [Test]
+    public async Task Refusal_of_a_grace_names_the_longest_one_at_these_timeouts()
+    {
+        await using SimulatorGroup quick =
+            SimulatorGroup.Start(new SimulatedCluster(3), new() { TokenTimeout = TimeSpan.FromSeconds(1) });
+        await using LeaderElection election = new(_name, OptionsFor(quick[1]));
+        Task<bool> run = election.RunWhileLeaderAsync(
+            static (_, _) => Task.CompletedTask, new() { Grace = TimeSpan.FromSeconds(5) });
+        Assert.That(
+            () => Wait.ForAsync(run),
+            Throws.InvalidOperationException.With.Message.Contains("of 5.0 s")
+                .And.Message.EndsWith("the longest is 0.4 s. Use a shorter grace."));
     }
 
     // The node is cut off, so the term is not renewed. Nobody has told the work to stop when it returns.
@@ -293,7 +310,9 @@ public sealed class ElectionTests
         _nodes = SimulatorGroup.Start(2);
         StartAll();
         await Wait.UntilAsync(() => _candidates.TrueForAll(static one => one.Election.Error is not null), "an error");
-        Assert.That(_candidates[0].Election.Error!.Message, Does.Contain("three nodes").And.Contain("let Pacemaker name the leader"));
+        Assert.That(
+            _candidates[0].Election.Error!.Message,
+            Does.Contain("three nodes").And.Contain("let Pacemaker choose the leader"));
     }
 
     // The other node was removed from the cluster, and this line was not.

@@ -157,4 +157,30 @@ public sealed class FakeQuorumMonitorTests
         Assert.That(await Wait.ForAsync(reader.MoveNextAsync().AsTask()), Is.False);
         Assert.ThrowsAsync<ObjectDisposedException>(() => monitor.WaitForQuorumAsync().WaitAsync(Bound));
     }
+
+    // The callback of the work runs before the library's, as it can on the two threads of a real monitor.
+    [Test]
+    public async Task Work_that_hears_of_the_loss_from_the_monitor_first_has_not_finished()
+    {
+        using FakeQuorumMonitor monitor = new();
+        using ManualResetEventSlim works = new();
+        using ManualResetEventSlim hasHeard = new();
+        monitor.SetQuorate();
+        Task<bool> run = monitor.RunWhileQuorateAsync(
+            lost =>
+            {
+                _ = monitor.QuorumLost.Register(() =>
+                {
+                    hasHeard.Set();
+                    _ = lost.WaitHandle.WaitOne(Bound);
+                });
+                works.Set();
+                _ = hasHeard.Wait(Bound, CancellationToken.None);
+                return Task.CompletedTask;
+            },
+            new() { Restart = false });
+        Assert.That(works.Wait(Bound));
+        monitor.SetInquorate();
+        Assert.That(await Wait.ForAsync(run), Is.False);
+    }
 }

@@ -14,6 +14,9 @@ internal interface IActingPeriod
     // Cancelled when the period is lost. Its callbacks are the library's own, and do not block.
     CancellationToken Lost { get; }
 
+    // Whether a user can have learnt of the loss. That can be a moment before Lost is cancelled. Changes nothing.
+    bool IsLost => Lost.IsCancellationRequested;
+
     // How far away the end is just before it moves on, at the least. Work that needs more time to stop would be cancelled
     // while all is well. Null without an end, and while the cluster's timeouts are not known.
     TimeSpan? LeastLeft { get; }

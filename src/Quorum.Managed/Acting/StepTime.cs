@@ -15,12 +15,11 @@ internal static class StepTime
         while (true)
         {
             stop.ThrowIfCancellationRequested();
-            if (step >= least())
+            if (least() is { } limit && step >= limit)
             {
                 throw new InvalidOperationException(
-                    $"A step of {step.TotalSeconds:0.###} s is too long: just before a renewal, "
-                    + $"{least()!.Value.TotalSeconds:0.###} s are left at the timeouts of this cluster. Divide the step, or "
-                    + "use a longer totem.consensus.");
+                    $"A step of {TimeText.Exact(step)} is too long: at the timeouts of this cluster the longest is "
+                    + $"{TimeText.LongestBelow(limit)}. Divide the step.");
             }
 
             if (left() > step)

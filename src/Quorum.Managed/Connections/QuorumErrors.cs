@@ -82,8 +82,8 @@ internal static class QuorumErrors
         CorosyncError.NotSupported,
         errno,
         IpcStage.Request,
-        $"Whether the daemon at {address} has model V1 could not be found out, and corosync 2.x crashes when asked "
-        + $"for it; it was not asked. {why} Make the service cmap reachable beside quorum, {OptionNames.UseModelV0}, "
+        $"Could not find out whether the daemon at {address} has model V1. It was not asked, because corosync 2.x "
+        + $"crashes. {why} Make the service cmap reachable beside quorum, {OptionNames.UseModelV0}, "
         + $"or set {OptionNames.AssumeModelV1} if the daemon is certainly corosync 3 or newer.",
         cause);
 

@@ -14,7 +14,7 @@ internal static class ElectionGroups
     // All candidates of an election without Pacemaker.
     public static string Candidates(string election) => CandidatesPrefix + election;
 
-    // The process that leads because Pacemaker has named its node. The resource agent waits until the group is empty.
+    // The process that leads because Pacemaker has chosen its node. The resource agent waits until the group is empty.
     public static string NamedByPacemaker(string election) => NamedByPacemakerPrefix + election;
 
     // All processes that observe who leads.

@@ -7,7 +7,7 @@ namespace Quorum.Managed;
 internal sealed class ElectionLease : IAsyncDisposable
 {
     private const string UsePacemaker =
-        "let Pacemaker name the leader: add an ocf:quorum:leader resource, and use LeaderSource.Pacemaker";
+        "let Pacemaker choose the leader: add an ocf:quorum:leader resource, and use LeaderSource.Pacemaker";
 
     private static readonly Lock Gate = new();
     private static readonly Dictionary<(CorosyncConnectionOptions, TimeProvider?), (QuorumMonitor Monitor, int Users)>

@@ -303,12 +303,14 @@ internal sealed class ElectionMember : IAsyncDisposable
         return (lease, _time.Now());
     }
 
-    // A grace that cannot fit is refused as soon as the cluster's timeouts are known. Whoever leads would throw
-    // otherwise, on one node after the other.
+    // A grace that cannot fit is refused as soon as the cluster's timeouts are known, or are known to give no lease.
+    // Whoever leads would throw otherwise, on one node after the other. Any earlier, the message would name a grace
+    // that is refused next.
     private void RefuseGrace()
     {
         if (_wanted is { } wanted && _candidacy is { Grace: { } grace }
-            && PeriodWork.Misfit($"the term of '{_name}'", grace, LeastLeft) is { } misfit)
+            && (_lease.LeastLeft is not null || _lease.Problem is not null)
+            && PeriodWork.Misfit($"the term of '{_name}'", grace, LeastLeft, ElectionRule.Longest) is { } misfit)
         {
             _wanted = null;
             _rule.IsCandidate = false;
@@ -370,9 +372,9 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     // Why this process may not claim the lead now; null if it may.
     //
-    // Some processes may still be told to follow Pacemaker. The one that it has named joins its own group first, and
-    // then looks whether this one has members. So at least one of the two sees the other. A group can keep members of a
-    // node that has long gone. An answer that comes too late only delays the claim.
+    // Some processes may still be told to follow Pacemaker. The one that it has chosen joins its own group first,
+    // and then looks whether this one has members. So at least one of the two sees the other. A group can keep members
+    // of a node that has long gone. An answer that comes too late only delays the claim.
     private async Task<QuorumException?> FindObstacleAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<CpgMember> leaders;
@@ -394,8 +396,8 @@ internal sealed class ElectionMember : IAsyncDisposable
 
         return leaders.FirstOrDefault(member => ring.Contains(member.NodeId)) is { ProcessId: not 0 } leader
             ? ElectionLease.Refuse(
-                $"Pacemaker has named the leader of '{_name}', on node {leader.NodeId}, and this process would elect one."
-                + " Give all processes the same LeaderElectionOptions.Source")
+                $"Pacemaker has chosen the leader of '{_name}', on node {leader.NodeId}, and this process would elect "
+                + "one. Give all processes the same LeaderElectionOptions.Source")
             : null;
     }
 

@@ -146,7 +146,7 @@ internal sealed class ElectionMemory : IDisposable
     }
 
     private IOException Describe(string problem) => new(
-        $"This process cannot leave the last fencing token in {_path} for the next one: {problem}. It takes part in the "
+        $"This process cannot save the last fencing token in {_path}: {problem}. It takes part in the "
         + "election all the same. Remove the file when no process of the election runs on this node.");
 
     private (long AtStart, long HighestToken)? Read()

@@ -73,8 +73,8 @@ public interface ILeaderElection
     /// <param name="cancellationToken">Ends the wait. The work stays cancelled.</param>
     /// <returns>Completes when another process may lead. For the work itself it completes at once.</returns>
     /// <remarks>
-    /// <see cref="RunWhileLeaderAsync"/> goes on and may lead again later. Where Pacemaker names the leader it goes on
-    /// naming this node until somebody moves the resource: <c>pcs resource move NAME</c>.
+    /// <see cref="RunWhileLeaderAsync"/> goes on and may lead again later. Where Pacemaker chooses the leader it goes
+    /// on naming this node until somebody moves the resource: <c>pcs resource move NAME</c>.
     /// </remarks>
     Task ResignAsync(CancellationToken cancellationToken = default);
 }
@@ -95,7 +95,7 @@ public sealed record LeaderInfo(string Election, Protocol.NodeId NodeId, LeaderS
 
     /// <summary>
     /// What the leader publishes: <see cref="LeaderElectionOptions.Value"/>. <see langword="null"/> when it publishes
-    /// nothing, or when Pacemaker named a node on which no process leads yet.
+    /// nothing, or when Pacemaker chose a node on which no process leads yet.
     /// </summary>
     public string? Value { get; init; }
 

@@ -11,6 +11,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
     private readonly QuoratePeriod? _before = before is { HasEnded: false } ? before : null;
     private readonly CancellationTokenSource _work = new();
     private readonly CancellationTokenSource _users = new();
+    private volatile bool _isClosed;
 
     public string Name => core.LeaseEnd is null ? "the quorate period" : "the lease of quorum";
 
@@ -20,7 +21,9 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
 
     public CancellationToken Lost => _work.Token;
 
-    public TimeSpan? LeastLeft => core.LeastLeaseLeft;
+    public bool IsLost => _isClosed;
+
+    public TimeSpan? LeastLeft => core.Facts.LeastLeaseLeft;
 
     public FinishedWork Finished { get; } = new();
 
@@ -38,6 +41,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
     // callbacks can be emergency stops, and all is well.
     public void Close(bool isLost, Action<Exception>? unobservedError)
     {
+        _isClosed = true;
         if (isLost)
         {
             Finished.Lose(unobservedError);

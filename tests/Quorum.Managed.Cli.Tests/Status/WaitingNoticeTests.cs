@@ -61,7 +61,7 @@ public sealed class WaitingNoticeTests
     public void Reason_of_a_quorate_node_is_none() =>
         Assert.That(WaitingReason.Of(new QuorumSnapshot { State = QuorumState.Quorate }), Is.Null);
 
-    [TestCase(QuorumUnknownReason.Settling, "has yet to be proved")]
+    [TestCase(QuorumUnknownReason.Settling, "may be outdated")]
     [TestCase(QuorumUnknownReason.Stale, "does not answer")]
     [TestCase(QuorumUnknownReason.Starting, "has not answered yet")]
     [TestCase(QuorumUnknownReason.Disconnected, "there is no connection")]

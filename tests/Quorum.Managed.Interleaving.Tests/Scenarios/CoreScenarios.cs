@@ -34,7 +34,7 @@ internal static class CoreScenarios
             {
                 core.Notified(new NodeListChanged(Ring, All, NodeList.Empty, NodeList.Empty), time.Now());
                 core.Notified(new QuorumChanged(true, Ring, All), time.Now());
-                core.Answered(true, time.Now(), core.Notifications, null, null);
+                core.Answered(true, time.Now(), core.Facts.Notifications, null, null);
                 core.Notified(new QuorumChanged(false, Ring, All), time.Now());
             }
 

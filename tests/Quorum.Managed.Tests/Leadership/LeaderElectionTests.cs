@@ -221,7 +221,7 @@ public sealed class LeaderElectionTests
 
         Assert.That(
             () => Wait.ForAsync(run),
-            Throws.InvalidOperationException.With.Message.Contains("2.0 s").And.Message.Contains("1.9 s"));
+            Throws.InvalidOperationException.With.Message.Contains("2.0 s").And.Message.Contains("is 1.8 s"));
         await Wait.ForAsync(term.Ended);
     }
 

@@ -17,8 +17,8 @@ internal static class CmapErrors
         error,
         0,
         IpcStage.Request,
-        $"Whether the daemon at {address} has a statistics map could not be found out: cmap answered with error "
-        + $"{(int)error} ({error}). corosync 2.x could crash if asked for it; it was not asked. Try again, or "
+        $"Could not find out whether the daemon at {address} has a statistics map: cmap answered with error "
+        + $"{(int)error} ({error}). It was not asked, because corosync 2.x could crash. Try again, or "
         + $"{OptionNames.UseConfiguration}.");
 
     public static QuorumConnectException NoStatistics(IpcAddress address, CorosyncError error) => new(
