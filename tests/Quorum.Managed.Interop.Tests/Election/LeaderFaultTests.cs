@@ -11,8 +11,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// <remarks>
 /// <para>QUORUM_LEADER_FAULTS is the number of random faults, QUORUM_LEADER_KIND a part of the names of those to take, and
 /// QUORUM_FAULT_SEED repeats a run. Without them there are three faults. QUORUM_LEADER_CLUSTERS is the number of clusters
-/// that share the faults and run at once. The run prints for how long nobody wrote; with QUORUM_RECORD=1 it puts that into
-/// docs/leader.md.</para>
+/// that share the faults and run at once. The run prints for how long nobody wrote; with QUORUM_RECORD=1 it plays the
+/// faults of docs/leader.md, and renews the table there.</para>
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
 /// in the middle of a fault. QUORUM_LEADER_TOKEN is the <c>token</c> of corosync.conf, in milliseconds.</para>
 /// </remarks>
@@ -30,6 +30,8 @@ public sealed class LeaderFaultTests : CorosyncFixture
     private readonly SortedDictionary<int, (string Kind, List<double> Seconds)> _pauses = [];
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+
+    private static bool Records => Environment.GetEnvironmentVariable("QUORUM_RECORD") == "1";
 
     private static bool HasWhims => LeaseSettings.Number("QUORUM_LEADER_WHIMS", 0) == 1;
 
@@ -61,7 +63,7 @@ public sealed class LeaderFaultTests : CorosyncFixture
             await TestContext.Out.WriteLineAsync($"\n{Table()}");
         }
 
-        if (Environment.GetEnvironmentVariable("QUORUM_RECORD") == "1")
+        if (Records)
         {
             Record();
         }
@@ -77,7 +79,7 @@ public sealed class LeaderFaultTests : CorosyncFixture
         LeaderFault[] kinds =
         [
             .. new LeaderFaults(cluster, candidates, random).All
-                .Where(one => one.Name.Contains(kind, StringComparison.Ordinal)),
+                .Where(one => one.Name.Contains(kind, StringComparison.Ordinal) && (one.IsInManual || !Records)),
         ];
         foreach (CorosyncNode node in cluster.Nodes)
         {

@@ -3,7 +3,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Interop.Tests.Election;
 
-/// <summary>What can happen to a leader, in the order and the words of docs/leader.md.</summary>
+/// <summary>What can happen to a leader.</summary>
 internal sealed class LeaderFaults(CorosyncCluster cluster, Candidates candidates, Random random)
 {
     // After that time the fault has shown: whoever led before it has stopped, or goes on.
@@ -19,21 +19,25 @@ internal sealed class LeaderFaults(CorosyncCluster cluster, Candidates candidate
     public LeaderFault[] All =>
     [
         new("the program gets SIGTERM, as in a deployment", ProcessFault, leader =>
-            candidates.ReplaceAsync(leader, NodeProcess.Terminate)) { IsInShortRun = true },
+            candidates.ReplaceAsync(leader, NodeProcess.Terminate)) { IsInShortRun = true, IsInManual = true },
         new("its process is killed or crashes", ProcessFault, leader =>
             candidates.ReplaceAsync(leader, NodeProcess.Kill, ClockError)),
-        new("its process hangs", ProcessFault, Now(candidates.Pause), Now(candidates.Resume)) { IsInShortRun = true },
+        new("its process hangs", ProcessFault, Now(candidates.Pause), Now(candidates.Resume))
+        {
+            IsInShortRun = true,
+            IsInManual = true,
+        },
         new("its thread pool is starved", StarvedPool, Now(candidates.Starve)),
         new("all processes are replaced at once, with other clocks", ProcessFault, _ => Task.WhenAll(
             cluster.Nodes.Select(node => candidates.ReplaceAsync(node.Id, NodeProcess.Kill, ClockError)))),
         new("corosync on its node shuts down cleanly", NodeFault, cluster.StopAsync, cluster.StartNodeAsync),
-        new("its node dies", NodeFault, cluster.KillAsync, cluster.StartNodeAsync),
+        new("its node dies", NodeFault, cluster.KillAsync, cluster.StartNodeAsync) { IsInManual = true },
         new("its node dies when the other processes have just been replaced", NodeFault, DieInDeploymentAsync,
-            cluster.StartNodeAsync),
+            cluster.StartNodeAsync) { IsInManual = true },
         new("its node dies and comes back at once", NodeFault, RestartAsync),
         new("its node dies and comes back when it is excluded", NodeFault, ReturnAsync),
         new("its node hangs", NodeFault, cluster.PauseAsync, cluster.ContinueAsync),
-        new("its node is cut off", NodeFault, CutOffAsync, HealAsync) { IsInShortRun = true },
+        new("its node is cut off", NodeFault, CutOffAsync, HealAsync) { IsInShortRun = true, IsInManual = true },
         new("what its node sends is lost", NodeFault, cluster.CutSendingAsync, HealAsync),
         new("what is sent to its node is lost", NodeFault, cluster.CutReceivingAsync, HealAsync),
         new("another node dies", NodeFault, OnAnother(cluster.KillAsync), OnAnother(cluster.StartNodeAsync)),
@@ -90,4 +94,7 @@ internal sealed record LeaderFault(
 {
     /// <summary>Whether a run of few faults has it.</summary>
     public bool IsInShortRun { get; init; }
+
+    /// <summary>Whether the table of docs/leader.md has it.</summary>
+    public bool IsInManual { get; init; }
 }
