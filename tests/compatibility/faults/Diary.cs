@@ -61,10 +61,10 @@ internal sealed class Diary(string program)
         }
     }
 
-    // Work that leaves an emergency stop on its token.
-    public Task AlarmAsync(CancellationToken lost)
+    // Work that leaves an emergency stop on its token. isLost: whether there is a reason for it.
+    public Task AlarmAsync(Func<bool> isLost, CancellationToken lost)
     {
-        _ = lost.Register(() => Say("alarm"));
+        _ = lost.Register(() => Say(isLost() ? "alarm on a loss" : "alarm while all is well"));
         return Task.CompletedTask;
     }
 

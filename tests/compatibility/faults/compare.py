@@ -15,6 +15,7 @@ Exit codes: 0 no other differences, 1 differences, 2 it could not run, 3 the git
 import argparse
 import collections
 import fnmatch
+import math
 import os
 import pathlib
 import shutil
@@ -37,8 +38,8 @@ TOLERANCE = 1.5
 # Programs, fact, the former release's value, today's. A time can be "longer" and "shorter".
 INTENDED = [
     # The token of finished work is cancelled when others may act: at once in an election, else on a loss of quorum.
-    ('leader-alarm', 'emergency stop', 'never', 'after the work'),
-    ('*-alarm', 'emergency stop', 'never', 'after the fault'),
+    ('leader-alarm', 'emergency stop', 'never', 'while all is well'),
+    ('*-alarm', 'emergency stop', 'never', 'on a loss'),
     # Work that has outlived its grace no longer holds up the end of the process.
     ('host-hung', 'wrote for', 'longer', 'shorter'),
 ]
@@ -61,7 +62,7 @@ PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
 """
 
 # The command of exec. It says what the work of Program.cs says.
-COMMAND = ('trap "echo $0 stopped; exit" TERM; echo $0 start; '
+COMMAND = ('trap "echo $0 stopped; exit 0" TERM; echo $0 start; '
            'while :; do echo $0 write; sleep 0.1 & wait $!; done')
 EXECS = {'exec-live': ['--restart'], 'exec-once': [], 'exec-strict': ['--restart', '--strict'],
          'exec-leader': ['--restart', '--leader', '{name}-exec']}
@@ -144,14 +145,14 @@ class Release:
 class Trial:
     """The programs of one release during one fault."""
 
-    def __init__(self, release):
+    def __init__(self, release, niceness):
         self.events = collections.defaultdict(list)
         self.lock = threading.Lock()
         self.processes, self.readers = {}, []
         for name, command in release.commands.items():
             self.processes[name] = subprocess.Popen(
-                [ROOT / 'tests/cluster', 'exec', '1', 'setpriv', '--pdeathsig', 'KILL', *command], text=True,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+                [ROOT / 'tests/cluster', 'exec', '1', 'nice', '-n', str(niceness), 'setpriv', '--pdeathsig', 'KILL',
+                 *command], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
             self.readers.append(threading.Thread(target=self.read, args=(name,), daemon=True))
             self.readers[-1].start()
 
@@ -196,24 +197,26 @@ class Trial:
             reader.join(PATIENCE)
 
 
-def facts(events, fault, over):
+def facts(events, fault, over, is_process):
     """What is compared of one program. The fault lasted from one of these times to the other."""
     found, runs = {}, 0
     for _, event in events:
         runs = 0 if event == 'call' else runs + (event == 'finished')
         if runs:
             found['most runs to the end in one call'] = max(runs, found.get('most runs to the end in one call', 0))
+    if not any(event == 'start' for _, event in events) and not is_process:
+        found['worked'] = 'no'
     for word, fact in ('result', 'returned or threw'), ('exit', 'exit code'):
         if values := sorted({event.split()[1] for _, event in events if event.startswith(word)}):
             found[fact] = ', '.join(values)
-    if alarms := [at for at, event in events if event == 'alarm']:
-        found['emergency stop'] = 'after the work' if alarms[0] < fault else 'after the fault'
+    if alarms := [event for _, event in events if event.startswith('alarm')]:
+        found['emergency stop'] = alarms[-1].removeprefix('alarm ')
     if any(event == 'write' for _, event in events):
         later = [(at, event) for at, event in events if at > fault]
         again = next((at for at, event in later if event == 'start'), None)
         last = max((at for at, event in later if event == 'write' and (again is None or at < again)), default=fault)
         found['started again'] = 'no' if again is None else 'yes'
-        found['wrote for'] = 'all the time' if over and last > over - 0.5 else round(last - fault, 1)
+        found['wrote for'] = math.inf if over and last > over - 0.5 else round(last - fault, 1)
     return found
 
 
@@ -255,14 +258,15 @@ def stall(trials):
         trial.signal(signal.SIGCONT)
 
 
-# Each of them ends with SIGTERM. "none" shows what the load of this machine does.
-FAULTS = {'hang': corosync_hangs, 'death': node_dies, 'cut': cut, 'stall': stall, 'none': lambda _: time.sleep(15),
+# Each of them ends with SIGTERM. "busy" shows what the load of this machine does, and makes none itself. During the
+# other faults the programs have priority over that load.
+FAULTS = {'hang': corosync_hangs, 'death': node_dies, 'cut': cut, 'stall': stall, 'busy': lambda _: time.sleep(15),
           'sigterm': None}
 
 
 def play(fault, releases):
     """Returns the facts by program, for each release."""
-    trials = [Trial(release) for release in releases]
+    trials = [Trial(release, 0 if fault == 'busy' else -15) for release in releases]
     patience = 0
     try:
         if idle := wait_until_all_work(trials):
@@ -283,7 +287,8 @@ def play(fault, releases):
     finally:
         for trial in trials:
             trial.end(patience)
-    return [{program: facts(events, start, over) for program, events in trial.events.items()} for trial in trials]
+    return [{program: facts(events, start, over, program == 'process') for program, events in trial.events.items()}
+            for trial in trials]
 
 
 def differences(former, today):
@@ -291,12 +296,14 @@ def differences(former, today):
     found = {}
     for program in sorted(former.keys() | today.keys()):
         then, now = former.get(program, {}), today.get(program, {})
+        if 'worked' in then and 'worked' in now:
+            # Two programs that never start are alike, and show nothing.
+            found[program, 'worked'] = 'no', 'no'
         for fact in sorted(then.keys() | now.keys()):
             values = kinds = then.get(fact, 'never'), now.get(fact, 'never')
             if all(isinstance(value, float) for value in values):
-                gain = values[0] - values[1]
-                kinds = ('same', 'same') if abs(gain) < TOLERANCE else (
-                    ('longer', 'shorter') if gain > 0 else ('shorter', 'longer'))
+                kinds = ('same', 'same') if math.isclose(*values, abs_tol=TOLERANCE) else (
+                    ('longer', 'shorter') if values[0] > values[1] else ('shorter', 'longer'))
             if kinds[0] != kinds[1] and not any(
                     fnmatch.fnmatch(program, programs) and tuple(rest) == (fact, *kinds)
                     for programs, *rest in INTENDED):
@@ -317,14 +324,15 @@ def compare(fault, releases, verbose):
         lasting = found if lasting is None else {key: found[key] for key in found if key in lasting}
         if not lasting:
             break
-    print(f'{fault}: {len(today)} programs, {len(lasting)} differences', flush=True)
+    print(f'{fault}: {len(today)} programs, {len(lasting)} differences')
     for (program, fact), (then, now) in lasting.items():
-        print(f'  {program}, {fact}: {then} with the former release, {now} today', flush=True)
+        print(f'  {program}, {fact}: {then} with the former release, {now} today')
     return not lasting
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    sys.stdout.reconfigure(line_buffering=True)
     parser.add_argument('faults', nargs='*', metavar='FAULT', help=f'{", ".join(FAULTS)}; default: all')
     parser.add_argument('--former', default=FORMER, metavar='COMMIT')
     parser.add_argument('--today', default=str(ROOT), metavar='COMMIT')
