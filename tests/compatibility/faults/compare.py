@@ -355,10 +355,14 @@ def main():
         os.environ.update(CLUSTER_DIR=f'{folder}/cluster', CLUSTER_TOKEN='default', CLUSTER_SHM='private',
                           CLUSTER_SHM_SIZE='2g', CLUSTER_TIMEOUT=str(PATIENCE))
         # The guard removes the cluster when this process ends in any way.
-        with subprocess.Popen([ROOT / 'tests/cluster', 'guard'], stdin=subprocess.PIPE, start_new_session=True):
+        guard = subprocess.Popen([ROOT / 'tests/cluster', 'guard'], stdin=subprocess.PIPE, start_new_session=True)
+        try:
             cluster('up', 3)
             faults = arguments.faults or (['hang'] if arguments.short else FAULTS)
             results = [compare(fault, releases, arguments.verbose) for fault in faults]
+        finally:
+            guard.stdin.close()
+            guard.wait()
     sys.exit(0 if all(results) else 1)
 
 
