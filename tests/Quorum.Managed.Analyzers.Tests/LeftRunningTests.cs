@@ -23,7 +23,7 @@ public sealed class LeftRunningTests
     [TestCase("await «scheduler.StartAsync(lost)».ConfigureAwait(false);")]
     public Task Work_that_ends_with_an_awaited_start_is_told(string body) => CheckAsync("async Task", body);
 
-    [TestCase("using var own = new Timer(_ => Write(), null, 0, 1000); await Task.Delay(-1, lost);")]
+    [TestCase("using var own = new Timer(_ => Write(), null, 0, 1000); await Work(lost);")]
     [TestCase("await scheduler.StartAsync(lost); "
         + "try { await Work(lost); } finally { await scheduler.StopAsync(default); }")]
     [TestCase("while (true) { await Work(lost); _ = Work(lost); }")]
