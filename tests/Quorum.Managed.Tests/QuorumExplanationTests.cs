@@ -186,12 +186,31 @@ public sealed class QuorumExplanationTests
     public void Remedy_has_its_condition_and_there_is_none_with_quorum()
     {
         Assert.That(View("1 | 1 1").Explain().Remedy, Does
-            .StartWith("Only if node2 and node3 are surely off: 'corosync-quorumtool -e 1'"));
+            .StartWith("Only if you are sure that node2 and node3 are off: 'corosync-quorumtool -e 1'"));
         Assert.That(View("1 1 | 1").Explain().Remedy, Is.Null);
         Assert.That(
             View("1 | 1 1 1 1 1 1 1 1").Explain().Remedy,
-            Does.Contain("node2, node3, node4, node5, node6, node7, node8 and node9 are surely off"),
+            Does.Contain("node2, node3, node4, node5, node6, node7, node8 and node9 are off"),
             "who makes sure that they are off needs all names");
+    }
+
+    [TestCase("1 1 1", 4UL, "The nodes have 3 votes together, and expected_votes in corosync.conf says 4.")]
+    [TestCase("1 1 | 1", 4UL, "The nodes have 3 votes together, and expected_votes in corosync.conf says 4.")]
+    [TestCase("1 1 1", null, "The nodes have 3 votes together. corosync still expects 4, from a node that was removed")]
+    public void Expected_votes_above_those_of_all_nodes_are_named(string votes, ulong? configured, string words)
+    {
+        ClusterView view = View(votes, expected: 4);
+        view = view with { ConfiguredVotes = view.ConfiguredVotes! with { Expected = configured } };
+        Assert.That(view.Explain().Text, Does.Contain(words));
+    }
+
+    [TestCase("1", "only one node")]
+    [TestCase("1 1 1", "3 nodes")]
+    public void Two_node_beside_another_number_of_nodes_is_left_over(string votes, string nodes)
+    {
+        ClusterView view = View(votes);
+        view = view with { ConfiguredVotes = view.ConfiguredVotes! with { IsTwoNode = true } };
+        Assert.That(view.Explain().Text, Does.EndWith($"has 'two_node: 1' and {nodes}: the line is left over."));
     }
 
     [Test]
@@ -201,7 +220,7 @@ public sealed class QuorumExplanationTests
         (ClusterView View, string Word)[] cases =
         [
             (new ClusterView(), "did not answer"),
-            (view with { Votes = null }, "did not tell the votes"),
+            (view with { Votes = null }, "did not report the votes"),
             (view with { QuorumType = QuorumType.Free }, "no quorum provider"),
             (view with { Votes = view.Votes! with { Total = 2 } }, "are changing"),
             (view with { Quorate = false }, "are changing"),

@@ -44,7 +44,7 @@ internal sealed record VoteCount(
         {
             { Quorate: null } => "Not known: corosync's quorum service did not answer.",
             { QuorumType: Protocol.QuorumType.Free } => "Not known: corosync has no quorum provider, so no votes count.",
-            { Votes: null } => "Not known: corosync did not tell the votes.",
+            { Votes: null } => "Not known: corosync did not report the votes.",
             _ => null,
         };
         if (doubt is not null)
