@@ -33,7 +33,7 @@ internal sealed record ClusterTable(
             return;
         }
 
-        foreach (ClusterRow row in Rows)
+        foreach (ClusterRow row in Rows.Where(static row => row.Json is not null))
         {
             writer.WriteLine(row.Json);
         }
@@ -93,14 +93,19 @@ internal sealed record ClusterTable(
     }
 }
 
-// Key: what the row is about. IsBad: it is shown in another colour. Json: the row as an object.
-internal sealed record ClusterRow(string Key, string[] Cells, bool IsBad, string Json);
+// Key: what the row is about. IsBad: it is shown in another colour. Json: the row as an object, or null for a row that
+// only the text has.
+internal sealed record ClusterRow(string Key, string[] Cells, bool IsBad, string? Json)
+{
+    // A row has changed when this has.
+    public string Content => Json ?? string.Join('\t', Cells);
+}
 
 // A command that shows a table of the cluster once, or with --follow until a signal, the end of the reader or that of
 // the daemon.
 internal sealed class ClusterTableCommand(
     CommandHost host,
-    Func<ClusterView, PacemakerView?, ClusterTable> tableOf,
+    Func<ClusterView, PacemakerReport?, ClusterTable> tableOf,
     bool usesPacemaker,
     QuorumConnectionOptions options,
     bool json,
@@ -112,14 +117,14 @@ internal sealed class ClusterTableCommand(
     // Not every change is told by a notification: that of a link is not.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private PacemakerView? _pacemaker;
+    private PacemakerReport? _pacemaker;
     private long? _askedPacemaker;
 
     public static Command Create(
         CommandHost host,
         string name,
         string description,
-        Func<ClusterView, PacemakerView?, ClusterTable> tableOf,
+        Func<ClusterView, PacemakerReport?, ClusterTable> tableOf,
         bool usesQuorum = true,
         bool usesPacemaker = false,
         Func<ParseResult, TimeSpan, WidenTable?>? widenOf = null)
@@ -214,15 +219,27 @@ internal sealed class ClusterTableCommand(
     // It asks the services in two steps.
     private ClusterViewReader CreateReader() => new(AnswerLimit.PartOf(options));
 
-    private async Task AskPacemakerAsync(CancellationToken cancellationToken)
+    // Null while the last answer will do.
+    private PacemakerQuestion? AskPacemaker(CancellationToken cancellationToken)
     {
-        if (usesPacemaker
-            && (_askedPacemaker is not { } last || Stopwatch.GetElapsedTime(last) >= PacemakerPause))
+        if (!usesPacemaker || (_askedPacemaker is { } last && Stopwatch.GetElapsedTime(last) < PacemakerPause))
         {
-            _askedPacemaker = Stopwatch.GetTimestamp();
-            _pacemaker = (await CrmMon.ReadAsync(options.ConnectTimeout, cancellationToken)).View;
+            return null;
         }
+
+        _askedPacemaker = Stopwatch.GetTimestamp();
+        return new PacemakerQuestion(options, cancellationToken);
     }
+
+    private async Task<PacemakerReport> WithReasonsAsync(
+        PacemakerReport report, ClusterView view, CancellationToken cancellationToken) => report.View is { } known
+        ? new PacemakerReport(await FencingReasons.AddAsync(
+            known,
+            view,
+            static _ => true,
+            CrmMon.PatienceWithin(options.ConnectTimeout) - Stopwatch.GetElapsedTime(_askedPacemaker!.Value),
+            cancellationToken))
+        : report;
 
     // When no service answered, the failure is that of the whole.
     private Task<ClusterTable> ReadAsync(ClusterViewReader reader, CancellationToken cancellationToken) =>
@@ -230,9 +247,13 @@ internal sealed class ClusterTableCommand(
             options,
             async limit =>
             {
-                Task pacemaker = AskPacemakerAsync(limit.Token);
+                await using PacemakerQuestion? question = AskPacemaker(limit.Token);
                 ClusterView view = await reader.ReadAsync(limit.Token);
-                await pacemaker;
+                if (question is not null)
+                {
+                    _pacemaker = await WithReasonsAsync(await question.EndAsync(view), view, limit.Token);
+                }
+
                 return view.Parts.All(static part => part.IsMissing) && CauseOf(view) is { } error
                     ? throw error
                     : tableOf(view, _pacemaker);
@@ -263,11 +284,11 @@ internal sealed class FollowedLines(CommandHost host, bool json)
             table.Write(host.Out, json);
         }
 
-        foreach (ClusterRow row in table.Rows)
+        foreach (ClusterRow row in table.Rows.Where(row => !json || row.Json is not null))
         {
             ClusterRow? before = _last.GetValueOrDefault(row.Key);
             _last[row.Key] = row;
-            if (_started && !string.Equals(before?.Json, row.Json, StringComparison.Ordinal))
+            if (_started && !string.Equals(before?.Content, row.Content, StringComparison.Ordinal))
             {
                 WriteChange(row, before is null ? ("create", "added") : ("modify", "modified"));
             }
@@ -285,6 +306,6 @@ internal sealed class FollowedLines(CommandHost host, bool json)
     }
 
     private void WriteChange(ClusterRow row, (string Verb, string Name) change) => host.Out.WriteLine(json
-        ? $"{row.Json[..^1]},\"change\":\"{change.Name}\"}}"
+        ? $"{row.Json![..^1]},\"change\":\"{change.Name}\"}}"
         : TextTable.Printable($"{change.Verb}> {string.Join("  ", row.Cells)}"));
 }

@@ -18,30 +18,52 @@ internal static class NodesCommand
         Table,
         usesPacemaker: true);
 
-    public static ClusterTable Table(ClusterView view, PacemakerView? pacemaker = null)
+    public static ClusterTable Table(ClusterView view, PacemakerReport? report = null)
     {
-        pacemaker = pacemaker?.IsOf(view) == true ? pacemaker : null;
+        // With --follow the report can be older than the view.
+        PacemakerView? pacemaker = report?.View?.IsOf(view) == true ? report.View : null;
+        view = pacemaker?.AddNames(view) ?? view;
         bool hasDevice = view.Nodes.Any(static node => DeviceOf(node) is not null);
+        bool hasFencing = pacemaker?.AllNodes.Any(static node => node.WasFenced) == true;
         bool knowsMembers = IsKnown(ClusterPartKind.Quorum);
         return new ClusterTable(
-            [.. Header, .. Optional(hasDevice, "DEVICE"), .. Optional(pacemaker is not null, "PACEMAKER")],
+            [.. Header, .. More("DEVICE", "PACEMAKER", "LAST FENCED")],
             [
                 .. view.Nodes.Select(node => new ClusterRow(
                     node.Id.ToString(),
                     [
                         .. Cells(node),
-                        .. Optional(hasDevice, DeviceOf(node) ?? NotKnown),
-                        .. Optional(pacemaker is not null, pacemaker?.Tell(node) ?? "online"),
+                        .. More(DeviceOf(node), pacemaker?.Tell(node) ?? "online", Fenced(pacemaker?.Find(node.Id))),
                     ],
                     node.State is ClusterNodeState.Absent or ClusterNodeState.Unknown,
                     Json(node, pacemaker))),
+                // Scripts take each line of JSON for a node of corosync. So these are in the text only.
+                .. (pacemaker?.RemoteNodes ?? []).Select(node => new ClusterRow(
+                    "remote " + node.Name,
+                    [
+                        NotKnown, node.Name, NotKnown, node.IsGuest ? "guest" : "remote", NotKnown,
+                        .. More(null, node.TellRemote() ?? "online", Fenced(node)),
+                    ],
+                    !node.IsOnline,
+                    Json: null)),
             ],
-            ClusterTableCommand.WhatLacks(view),
+            ClusterTableCommand.WhatLacks(view)
+                ?? (report is { IsSilent: true } ? $"not known: Pacemaker's states. {report.WhyNot}." : null),
             IsWhole: knowsMembers && IsKnown(ClusterPartKind.Configuration),
             // Without the quorum service nobody says for certain who is a member.
             knowsMembers && view.Nodes.Count > 0 ? ExitCodes.Done : ExitCodes.Unknown);
 
         bool IsKnown(ClusterPartKind kind) => view.Parts.Any(part => part.Kind == kind && !part.IsMissing);
+
+        string[] More(string? device, string state, string? fenced) =>
+        [
+            .. Optional(hasDevice, device ?? NotKnown),
+            .. Optional(pacemaker is not null, state),
+            .. Optional(hasFencing, fenced ?? NotKnown),
+        ];
+
+        string? Fenced(PacemakerNode? node) =>
+            node?.Fencings.Last is { } last ? FencingReasons.Tell(last, pacemaker!, view) : null;
     }
 
     // What the node's quorum device does; null without one.

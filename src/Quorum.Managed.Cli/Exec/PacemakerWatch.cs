@@ -28,7 +28,7 @@ internal sealed class PacemakerWatch(string crmMon, CorosyncConnectionOptions co
             string answer = _crmMon.Ask() ?? "";
             PacemakerView? view = PacemakerView.Parse(new StringReader(answer));
             Volatile.Write(ref _latest, view is not null && NodeOf(view) is { IsOnline: true } node
-                ? PacemakerOrder.Of(node, node.IsInMaintenance || view.IsInMaintenance, asked)
+                ? PacemakerOrder.Of(node, view, asked)
                 : _latest with
                 {
                     IsAnswered = false,
@@ -91,17 +91,23 @@ internal sealed record PacemakerOrder
 
     public Moment AskedAt { get; init; }
 
-    public static PacemakerOrder Of(PacemakerNode node, bool isInMaintenance, Moment asked) => new()
+    // stop-all-resources is a standby of every node. Maintenance mode goes before both, as it does for a resource.
+    public static PacemakerOrder Of(PacemakerNode node, PacemakerView cluster, Moment asked)
     {
-        IsAnswered = true,
-        MayStart = node.TakesServices && !isInMaintenance,
-        IsStandby = node.IsStandby && !isInMaintenance,
-        IsInMaintenance = isInMaintenance,
-        WhyNot = isInMaintenance ? "Pacemaker is in maintenance mode, and starts nothing"
-            : node.IsStandby ? "this node is in standby"
-            : "Pacemaker does not use this node yet",
-        AskedAt = asked,
-    };
+        bool isInMaintenance = node.IsInMaintenance || cluster.IsInMaintenance;
+        return new()
+        {
+            IsAnswered = true,
+            MayStart = node.TakesServices && !isInMaintenance && !cluster.StopsAll,
+            IsStandby = (node.IsStandby || cluster.StopsAll) && !isInMaintenance,
+            IsInMaintenance = isInMaintenance,
+            WhyNot = isInMaintenance ? "Pacemaker is in maintenance mode, and starts nothing"
+                : cluster.StopsAll ? "Pacemaker keeps all services stopped (stop-all-resources)"
+                : node.IsStandby ? "this node is in standby"
+                : "Pacemaker does not use this node yet",
+            AskedAt = asked,
+        };
+    }
 }
 
 // Runs crm_mon as a child of exec. exec takes the end of every child, and .NET's Process, which CrmMon uses, ends a

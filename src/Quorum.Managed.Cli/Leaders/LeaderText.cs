@@ -5,20 +5,20 @@ namespace Quorum.Managed.Cli;
 // Who leads an election, in one line. leader: null if nobody does.
 internal static class LeaderText
 {
-    // billing: node2, since 12:35, named by Pacemaker
+    // billing: node2, since 12:35, chosen by Pacemaker
     public static string Of(string election, LeaderInfo? leader)
     {
         if (leader is null)
         {
-            return $"{election}: nobody leads";
+            return $"{TextTable.Printable(election)}: nobody leads";
         }
 
         DateTimeOffset since = leader.Since.ToLocalTime();
         string time = since.ToString(
             since.Date == DateTimeOffset.Now.Date ? "HH:mm" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
-        string source = leader.Source == LeaderSource.Pacemaker ? "named by Pacemaker" : "elected";
+        string source = leader.Source == LeaderSource.Pacemaker ? "chosen by Pacemaker" : "elected";
         string value = leader.Value is { } published ? ", " + TextTable.Printable(published) : "";
-        return $"{election}: {NameOf(leader)}, since {time}, {source}{value}";
+        return $"{election}: {NameOf(leader)}, {(leader.Since == default ? "" : $"since {time}, ")}{source}{value}";
     }
 
     public static string NameOf(LeaderInfo leader) =>
@@ -30,8 +30,9 @@ internal static class LeaderText
         json.WriteNumber("node", leader?.NodeId.Value);
         json.WriteString("name", leader?.NodeName);
         json.WriteBoolean("local", leader?.IsThisNode);
-        json.WriteString(
-            "since", leader?.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
+        json.WriteString("since", leader is null || leader.Since == default
+            ? null
+            : leader.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
         json.WriteString("source", leader?.Source switch
         {
             LeaderSource.Pacemaker => "pacemaker",

@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Cli;
 
-// wait --leader: returns when a process on this node leads, or Pacemaker names this node. It only looks on. The node must
-// be quorate, too: one that is cut off hears of no other leader.
+// wait --leader: returns when a process on this node leads, or Pacemaker chooses this node. It only looks on. The node
+// must be quorate, too: one that is cut off hears of no other leader.
 internal static class LeaderWait
 {
     public static async Task<int> RunAsync(
@@ -65,7 +65,7 @@ internal static class LeaderWait
             : StateOf(election);
     }
 
-    // Why this node does not lead. Where Pacemaker names another node, this one hears of it from a program there.
+    // Why this node does not lead. Where Pacemaker chooses another node, this one hears of it from a program there.
     public static string StateOf(LeaderElection election) =>
         election.Error is { } error ? error.Message
         : election.Leader is { } leader ? LeaderText.NameOf(leader) + " leads"

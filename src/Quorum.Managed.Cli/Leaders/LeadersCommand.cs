@@ -5,14 +5,13 @@ namespace Quorum.Managed.Cli;
 // Shows who leads in each election of the cluster, whichever way it was chosen.
 internal static class LeadersCommand
 {
-    // The resource agent tells corosync on its own node. The others hear of it from the programs that take part there.
+    // For a user or a node that cannot ask Pacemaker.
     private const string AskThere =
-        "If Pacemaker names the leader, only that node knows until a program runs there: ask it on the node where "
-        + "'crm_mon -1' shows the resource.";
+        "If Pacemaker has chosen the leader, ask as root on a node where 'crm_mon -1' answers.";
 
     public static Command Create(CommandHost host)
     {
-        Command command = new("leaders", "Show who leads each election, since when, and whether Pacemaker named it.");
+        Command command = new("leaders", "Show who leads each election, since when, and whether Pacemaker chose it.");
         Argument<string?> name = new("NAME")
         {
             Description = "The election. Default: all.",
@@ -29,17 +28,27 @@ internal static class LeadersCommand
         CommandHost host, QuorumConnectionOptions options, string? name, bool json, CancellationToken cancellationToken)
     {
         FirstProcess.EndOnSignals();
-        IReadOnlyDictionary<string, LeaderInfo?> leaders =
-            new Dictionary<string, LeaderInfo?>(StringComparer.Ordinal);
+        SortedDictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
         KeyValuePair<string, LeaderInfo?>[] shown = [];
         bool mayBeNamed = await AnswerLimit.AskAsync(
             options,
             async limit =>
             {
-                leaders = await LeaderList.ReadAsync(AnswerLimit.PartOf(options), limit.Token);
+                Task<Dictionary<string, LeaderInfo?>?> asking = AskPacemakerAsync(options, limit.Token);
+                Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
+                    LeaderList.ReadAsync(AnswerLimit.PartOf(options), limit.Token);
+                await Task.WhenAll(listing, asking);
+                Dictionary<string, LeaderInfo?>? chosen = await asking;
+
+                // What a program or the resource agent says goes before Pacemaker's word, which can be older.
+                foreach ((string election, LeaderInfo? leader) in (await listing).Concat(chosen ?? []))
+                {
+                    leaders[election] = leaders.GetValueOrDefault(election) ?? leader;
+                }
+
                 shown =
                     [.. leaders.Where(pair => name is null || string.Equals(pair.Key, name, StringComparison.Ordinal))];
-                return Array.TrueForAll(shown, static pair => pair.Value is null)
+                return chosen is null && Array.TrueForAll(shown, static pair => pair.Value is null)
                     && await HasPacemakerAsync(options, limit.Token);
             },
             cancellationToken);
@@ -73,6 +82,21 @@ internal static class LeadersCommand
                 }
             },
             Array.Exists(shown, static pair => pair.Value is null) ? ExitCodes.NothingFound : ExitCodes.Done);
+    }
+
+    // Null where this cluster's Pacemaker does not answer.
+    private static async Task<Dictionary<string, LeaderInfo?>?> AskPacemakerAsync(
+        QuorumConnectionOptions options, CancellationToken cancellationToken)
+    {
+        if ((await CrmMon.ReadAsync(options.ConnectTimeout, cancellationToken)).View is not { } pacemaker)
+        {
+            return null;
+        }
+
+        ClusterView view = await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken);
+        return pacemaker.IsOf(view)
+            ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
+            : null;
     }
 
     private static async ValueTask<bool> HasPacemakerAsync(

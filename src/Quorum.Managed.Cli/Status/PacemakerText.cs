@@ -2,52 +2,51 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
 
-// What status and check add where Pacemaker can be asked. Quorum alone does not tell whether services run: they wait for
-// a fencing, and none starts on a node in standby.
+// What status and check add where Pacemaker can be asked. Quorum alone does not say whether services run: they wait
+// for a fencing, and none starts on a node in standby.
 internal static class PacemakerText
 {
-    // Asks both at the same time, so that Pacemaker costs hardly any. Its answer has no part in that about quorum.
-    public static async ValueTask<StatusReport> AddAsync(
-        TimeSpan timeout, Func<ValueTask<StatusReport>> ask, CancellationToken cancellationToken)
-    {
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task<PacemakerAnswer> pacemaker = CrmMon.ReadAsync(timeout, end.Token);
-        try
-        {
-            StatusReport report = await ask();
+    // Longer lists of services are cut.
+    private const int MostNames = 5;
 
-            // If the limit ends while Pacemaker is silent, the answer stands without it.
-            await ((Task)pacemaker).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            PacemakerAnswer answer = pacemaker.IsCompletedSuccessfully ? await pacemaker : default;
-            return report with
-            {
-                Pacemaker = answer.View?.IsOf(report.Details.View) == true ? answer.View : null,
-                IsPacemakerTooOld = answer.IsTooOld,
-            };
-        }
-        finally
+    // On Monday, the weekend's fencing is still news.
+    private static readonly TimeSpan FencingNews = TimeSpan.FromDays(3);
+
+    // What an administrator should know besides the problems. Nothing on a healthy cluster.
+    public static IEnumerable<string> Sentences(PacemakerReport report, ClusterView view)
+    {
+        if (report.IsTooOld || report.IsSilent)
         {
-            await end.CancelAsync();
-            await ((Task)pacemaker).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            yield return $"Pacemaker: not known, because {report.WhyNot}.";
+        }
+
+        if (report.View is not { } pacemaker)
+        {
+            yield break;
+        }
+
+        if (Modes(pacemaker, view) is { } modes)
+        {
+            yield return modes;
+        }
+
+        foreach (PacemakerNode node in pacemaker.AllNodes.Where(IsFencingNews))
+        {
+            yield return $"{node.Name} was fenced {FencingReasons.Tell(node.Fencings.Last!, pacemaker, view)}.";
+        }
+
+        if (!pacemaker.HasFencing && view.Nodes.Count > 1)
+        {
+            bool isTwoNode = view.Votes?.Flags.HasFlag(VoteQuorumFlags.TwoNode) == true;
+            yield return "Pacemaker: fencing is disabled. " + (isTwoNode
+                ? "If the two nodes lose sight of each other, both run the services, and data is lost."
+                : "If a node hangs or is cut off, its services start on another node while they may still run there.");
         }
     }
 
-    // What an administrator should know of the nodes; null if there is nothing.
-    public static string? Nodes(PacemakerView pacemaker, ClusterView view)
-    {
-        string[] told =
-        [
-            .. view.Nodes
-                .Select(node => (Name: NameOf(node), Words: pacemaker.Find(node.Id)?.Tell(
-                    node.State is ClusterNodeState.Member or ClusterNodeState.Leaving, pacemaker.HasFencing)))
-                .Where(static node => node.Words is not null)
-                .Select(static node => $"{node.Name} ({node.Words})"),
-            .. pacemaker.IsInMaintenance
-                ? ["the whole cluster (maintenance: no service is started, moved or stopped)"]
-                : Array.Empty<string>(),
-        ];
-        return told.Length == 0 ? null : $"Pacemaker: {string.Join(", ", told)}.";
-    }
+    // Whether status shows the node's last fencing: it is recent, or the node has not been back since.
+    public static bool IsFencingNews(PacemakerNode node) => node.Fencings.Last is { } last
+        && (node is { IsOnline: false, WasBack: false } || DateTimeOffset.UtcNow - last.At < FencingNews);
 
     // corosync's command alone gives quorum, and leaves each service stopped until the absent nodes count as fenced.
     public static string? Remedy(QuorumExplanation explanation, PacemakerView pacemaker, ClusterView view, bool hasPcs)
@@ -61,9 +60,9 @@ internal static class PacemakerText
             " and ", view.Nodes.Where(node => explanation.Absent.Contains(node.Id)).Select(NameOf));
         bool isOne = explanation.Absent.Count == 1;
         return hasPcs && explanation.IsWaitingAlone
-            ? $"Only if {absent} {(isOne ? "is" : "are")} surely off: 'pcs quorum unblock' gives this side quorum, and "
-                + $"lets Pacemaker start the services. If {(isOne ? "it still runs" : "one of them still runs")}, both "
-                + "sides may act, and data is lost."
+            ? $"Only if you are sure that {absent} {(isOne ? "is" : "are")} off: 'pcs quorum unblock' gives this side "
+                + "quorum, and lets Pacemaker start the services. If "
+                + $"{(isOne ? "it still runs" : "one of them still runs")}, both sides may act, and data is lost."
             : explanation.Remedy is { } remedy && unclean.Length > 0 && pacemaker.HasFencing
                 ? $"{remedy} Pacemaker then fences {(unclean.Length == 1 ? "it" : "them")} and starts the services. If "
                     + $"the fencing fails, make sure again that {(unclean.Length == 1 ? "it is" : "they are")} off. "
@@ -81,9 +80,44 @@ internal static class PacemakerText
         ];
         return pacemaker.IsInMaintenance
             ? "Pacemaker is in maintenance mode, and moves no service to another node."
+            : pacemaker.StopsAll ? "Pacemaker keeps all services stopped (stop-all-resources)."
             : Array.Exists(left, node => pacemaker.Find(node.Id) is { TakesServices: true }) ? null
             : "No node is left that runs Pacemaker's services: " + string.Join(", ", left.Select(node =>
                 $"{NameOf(node)} ({pacemaker.Find(node.Id)?.Tell(isMember: true) ?? "not known"})")) + ".";
+    }
+
+    // The nodes and services that are not simply online and managed; null if there are none.
+    private static string? Modes(PacemakerView pacemaker, ClusterView view)
+    {
+        (string Who, string? Words)[] all =
+        [
+            .. view.Nodes.Select(node => (NameOf(node), pacemaker.Find(node.Id)?.Tell(
+                node.State is ClusterNodeState.Member or ClusterNodeState.Leaving, pacemaker.HasFencing))),
+            .. pacemaker.RemoteNodes.Select(static node => (node.Name, node.TellRemote())),
+            ("the whole cluster", pacemaker.IsInMaintenance ? "maintenance: no service is started, moved or stopped"
+                : pacemaker.StopsAll ? "stop-all-resources: all services are kept stopped"
+                : null),
+            Services(static service => service.IsDisabled, "disabled"),
+            Services(IsUnmanagedItself, "unmanaged"),
+        ];
+        string text = string.Join(
+            ", ", all.Where(static one => one.Words is not null).Select(static one => $"{one.Who} ({one.Words})"));
+        return text.Length == 0 ? null : $"Pacemaker: {text}.";
+
+        // 'pcs resource manage' would not help the others.
+        bool IsUnmanagedItself(PacemakerService service) =>
+            service is { IsManaged: false, IsBlocked: false } && !pacemaker.IsInMaintenance
+            && !pacemaker.AllNodes.Any(node =>
+                node.IsInMaintenance && service.Nodes.Contains(node.Name, StringComparer.Ordinal));
+
+        (string, string?) Services(Func<PacemakerService, bool> isSo, string words) =>
+            pacemaker.Services.Where(isSo).Select(static service => service.Name).ToArray() switch
+            {
+                [] => ("", null),
+                [var name] => ("service " + name, words),
+                { Length: > MostNames } names => ($"{names.Length} services", words),
+                var names => ($"services {string.Join(", ", names[..^1])} and {names[^1]}", words),
+            };
     }
 
     private static string NameOf(ClusterNode node) => node.Name ?? $"node {node.Id}";

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 
 namespace Quorum.Managed.Cli;
 
@@ -13,22 +14,38 @@ internal static class StatusCommand
     {
         Command command = new(
             "status",
-            "Show whether this node is quorate, which nodes are in its partition, the votes, and how corosync was " +
-            "reached.");
+            "Show whether this node is quorate, which nodes are in its partition, the votes, and what is wrong with " +
+            "links, services and fencing.");
         DaemonArguments arguments = DaemonArguments.ForAnswer(command);
         command.SetAction((result, cancellationToken) => StatusAnswer.GiveAsync(
             host,
             arguments.Connection(result),
-            static (options, limit) => PacemakerText.AddAsync(
-                options.ConnectTimeout,
-                () => StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit),
-                limit.Token),
+            AskAsync,
             arguments.Json(result),
             StatusText.Write,
             outputIsTheAnswer: true,
             isQuiet: false,
             cancellationToken));
         return command;
+    }
+
+    private static async ValueTask<StatusReport> AskAsync(QuorumConnectionOptions options, AnswerLimit limit)
+    {
+        long start = Stopwatch.GetTimestamp();
+        await using PacemakerQuestion question = new(options, limit.Token);
+        StatusReport report = await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit);
+        long answered = Stopwatch.GetTimestamp();
+        PacemakerReport pacemaker = await question.EndAsync(report.Details.View);
+        if (pacemaker.View is { } known)
+        {
+            TimeSpan left = CrmMon.PatienceWithin(options.ConnectTimeout) - Stopwatch.GetElapsedTime(start);
+            pacemaker = new PacemakerReport(await FencingReasons.AddAsync(
+                known, report.Details.View, PacemakerText.IsFencingNews, left, limit.Token));
+        }
+
+        return (StatusReport.IsOld(answered)
+            ? await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit)
+            : report).With(pacemaker);
     }
 }
 
@@ -59,6 +76,10 @@ internal static class StatusAnswer
         if (report.Error is not null)
         {
             host.WriteError(report.Error);
+        }
+        else if (isQuiet && report.Without is { IsInDoubt: true } doubt)
+        {
+            host.WriteError(doubt.Text);
         }
 
         // JSON has all its fields also without an answer.

@@ -64,7 +64,7 @@ internal static class StatusJson
             json.WriteObjects("nodes", view.Nodes, node =>
             {
                 WriteNode(json, node);
-                report.Pacemaker?.Write(json, node);
+                report.Pacemaker.View?.Write(json, node);
             });
         }
 
@@ -88,17 +88,29 @@ internal static class StatusJson
             json.WriteString("explanation", explanation.Text);
         }
 
-        if (report.Forecast is { } forecast)
-        {
-            json.WriteStartObject("without");
-            json.WriteBoolean("staysQuorate", forecast.StaysQuorate);
-            if (report.Pacemaker is not null && forecast.StaysQuorate == true)
-            {
-                json.WriteBoolean("servicesStay", report.WhyIdle is null);
-            }
+        report.Without?.Write(json);
+        WriteProblems(json, report);
+    }
 
-            json.WriteString("explanation", report.ForecastText);
-            json.WriteEndObject();
+    private static void WriteProblems(Utf8JsonWriter json, StatusReport report)
+    {
+        if (report.Details.View.Nodes.Count > 0)
+        {
+            json.WriteProblems(report.Problems);
+        }
+
+        if (report.Pacemaker.WhyNot is { } why)
+        {
+            json.WriteString("pacemakerError", why);
+        }
+
+        if (report.Pacemaker.View is { RemoteNodes.Count: > 0 } pacemaker)
+        {
+            json.WriteObjects("remoteNodes", pacemaker.RemoteNodes, node =>
+            {
+                json.WriteString("name", node.Name);
+                pacemaker.Write(json, node, node.TellRemote());
+            });
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
@@ -24,36 +25,22 @@ internal sealed record StatusReport
     // Of other services. It has no part in the answer.
     public StatusDetails Details { get; init; } = new();
 
-    // With check --without: what becomes of quorum then.
-    public QuorumForecast? Forecast { get; init; }
+    // Null without the question check --without.
+    public WithoutAnswer? Without { get; init; }
 
-    // Null where Pacemaker cannot be asked. It changes no answer but that of check --without.
-    public PacemakerView? Pacemaker { get; init; }
+    // It changes no answer but that of check --without.
+    public PacemakerReport Pacemaker { get; init; } = new();
 
-    // Pacemaker is installed, but its crm_mon is too old to be asked.
-    public bool IsPacemakerTooOld { get; init; }
-
-    // With check --without: why quorum would stay and the services would stop; null if a node is left for them.
-    public string? WhyIdle { get; init; }
+    public IReadOnlyList<ClusterProblem> Problems => ClusterProblems.Of(Details.View, Pacemaker.View);
 
     // Null unless no other side of the cluster can have the same.
     public ulong? FencingToken =>
         State == QuorumState.Quorate && Details.Explanation is { IsExclusive: true } ? RingSequence : null;
 
-    // The answer to check --without in words. Null without that question.
-    public string? ForecastText => Forecast is not { } forecast ? null
-        : WhyIdle is { } idle ? $"{forecast.Text} {idle}"
-        : IsPacemakerTooOld && forecast.StaysQuorate == true
-            ? $"{forecast.Text} Whether a node is left that runs Pacemaker's services is not known: {CrmMon.TooOld}."
-        : forecast.Text;
+    public int ExitCode => Without?.ExitCode ?? ExitCodes.For(State);
 
-    public int ExitCode => Forecast switch
-    {
-        null => ExitCodes.For(State),
-        { StaysQuorate: true } => WhyIdle is null ? ExitCodes.Done : ExitCodes.NotQuorate,
-        { StaysQuorate: false } => ExitCodes.NotQuorate,
-        _ => ExitCodes.Unknown,
-    };
+    // Whether corosync has to be asked again, because a longer --timeout gave Pacemaker more time than usual.
+    public static bool IsOld(long answered) => Stopwatch.GetElapsedTime(answered) > CrmMon.Patience * 1.5;
 
     public static StatusReport Failed(string error) => new() { Error = error };
 
@@ -66,6 +53,22 @@ internal sealed record StatusReport
         Error = snapshot.Error is { } error ? CommandHost.OneLine(error.Message) : null,
         Basis = QuorumStateNames.NameOf(snapshot.Basis),
     };
+
+    // With Pacemaker's answer, and with its names for nodes that have none in corosync.conf.
+    public StatusReport With(PacemakerReport pacemaker)
+    {
+        if (pacemaker.View is not { } known || Details.View.Nodes.All(static node => node.Name is not null))
+        {
+            return this with { Pacemaker = pacemaker };
+        }
+
+        ClusterView view = known.AddNames(Details.View);
+        return this with
+        {
+            Pacemaker = pacemaker,
+            Details = Details with { View = view, Explanation = Details.Explanation is null ? null : view.Explain() },
+        };
+    }
 }
 
 // What status adds to its answer if the daemon's other services tell it. What they do not tell is null or missing.

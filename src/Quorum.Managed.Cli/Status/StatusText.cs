@@ -9,6 +9,9 @@ internal static class StatusText
     // An older standstill explains nothing of today.
     private static readonly TimeSpan StallNews = TimeSpan.FromDays(1);
 
+    // Without quorum, thousands of services can be stopped.
+    private const int MostProblems = 12;
+
     public static void Write(TextWriter writer, StatusReport report)
     {
         Line(writer, "quorate", report.State switch
@@ -87,7 +90,7 @@ internal static class StatusText
         if (details.Explanation is { } explanation)
         {
             yield return explanation.Text;
-            string? remedy = report.Pacemaker is { } running
+            string? remedy = report.Pacemaker.View is { } running
                 ? PacemakerText.Remedy(explanation, running, details.View, hasPcs: CrmMon.Find("pcs") is not null)
                 : explanation.Remedy;
             if (remedy is not null)
@@ -96,21 +99,21 @@ internal static class StatusText
             }
         }
 
-        if (report.Pacemaker is { } pacemaker && PacemakerText.Nodes(pacemaker, details.View) is { } nodes)
+        IReadOnlyList<ClusterProblem> problems = report.Problems;
+        int shown = problems.Count > MostProblems ? MostProblems - 1 : problems.Count;
+        foreach (ClusterProblem problem in problems.Take(shown))
         {
-            yield return nodes;
+            yield return problem.Line;
         }
 
-        if (report.IsPacemakerTooOld)
+        if (problems.Count > shown)
         {
-            yield return $"Pacemaker: not known, because {CrmMon.TooOld}.";
+            yield return $"There are {problems.Count - shown} more problems. See 'quorum status --json'.";
         }
 
-        if (report.Pacemaker is { HasFencing: false }
-            && details.View.Votes?.Flags.HasFlag(VoteQuorumFlags.TwoNode) == true)
+        foreach (string sentence in PacemakerText.Sentences(report.Pacemaker, details.View))
         {
-            yield return "Pacemaker: fencing is disabled. If the two nodes lose sight of each other, both run the "
-                + "services, and data is lost.";
+            yield return sentence;
         }
 
         if (Upgrade(report) is { } upgrade)

@@ -19,8 +19,8 @@ internal static class CrmMon
     // The tool is in sbin, which is not in every user's path.
     private static readonly string[] SystemFolders = ["/usr/sbin", "/sbin", "/usr/local/sbin"];
 
-    // No answer where there is no Pacemaker, where it does not run, does not answer in time, or does not let this process
-    // in. Throws OperationCanceledException only. timeout: the time limit of the whole command.
+    // No answer where there is no Pacemaker, where it does not run, does not answer in time, or does not let this
+    // process in. Throws OperationCanceledException only. timeout: the time limit of the whole command.
     public static async Task<PacemakerAnswer> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         Find("crm_mon") is { } program
             ? await AskAsync(program, PatienceWithin(timeout), cancellationToken).ConfigureAwait(false)

@@ -163,8 +163,8 @@ internal sealed class CrmMonReader
         switch (_xml.Name)
         {
             case "clone" or "group" or "bundle" or "replica":
-                _parents.Push(new Parent(
-                    _xml.Depth, _xml.Name is "group", parent.IsClone || _xml.Name is "clone", needsPromotion, isDisabled));
+                bool isClone = parent.IsClone || _xml.Name is "clone";
+                _parents.Push(new Parent(_xml.Depth, _xml.Name is "group", isClone, needsPromotion, isDisabled));
                 break;
             case "resource":
                 _places = [];
@@ -200,8 +200,8 @@ internal sealed class CrmMonReader
 
     private PacemakerView Complete()
     {
-        ILookup<string, (string?, Fencing)> fencings =
-            _fencings.ToLookup(static one => one.Target, static one => (one.Status, one.Fencing), StringComparer.Ordinal);
+        ILookup<string, (string?, Fencing)> fencings = _fencings
+            .ToLookup(static one => one.Target, static one => (one.Status, one.Fencing), StringComparer.Ordinal);
         ILookup<string, ServiceFailure> failures =
             _failures.ToLookup(static one => one.Service, static one => one.Failure, StringComparer.Ordinal);
         return _view with
@@ -214,6 +214,7 @@ internal sealed class CrmMonReader
                     same.First().Service with
                     {
                         IsDisabled = same.All(static one => one.Service.IsDisabled),
+                        IsManaged = same.All(static one => one.Service.IsManaged),
                         Instances = [.. same.Select(static one => one.Instance)],
                         Failures = [.. failures[same.Key].OrderByDescending(static failure => failure.At)],
                     }),

@@ -49,7 +49,7 @@ internal sealed record PacemakerNode(NodeId Id, string Name)
         { IsUnclean: true } => "not fenced yet: resources wait",
         { IsOnline: true } when !isMember => null,
         { IsOnline: true, Fencings.IsPending: true } => "to be fenced",
-        { IsOnline: true, IsPending: true } => "pending: Pacemaker is stopped or starting",
+        { IsOnline: true, IsPending: true } => "pending: Pacemaker is stopped or joining",
         { IsOnline: true, IsShuttingDown: true } => WithModes("shutting down"),
         { IsOnline: true } => WithModes(null),
         _ when isMember => WithModes("Pacemaker does not run"),

@@ -16,7 +16,11 @@ internal sealed record PacemakerService(string Name, string Agent)
     // An administrator has stopped it, or one that stands before it in its group.
     public bool IsDisabled { get; init; }
 
+    // Also false while it is blocked, or in maintenance mode of its node or of the cluster.
     public bool IsManaged { get; init; } = true;
+
+    // Its stop has failed without a fencing, so Pacemaker does nothing with it until somebody cleans up.
+    public bool IsBlocked => Instances.Any(static instance => instance.IsBlocked);
 
     public bool IsFencingDevice => Agent.StartsWith("stonith:", StringComparison.Ordinal);
 

@@ -21,8 +21,9 @@ internal static class XmlProgram
         MaxCharactersInDocument = MostCharacters,
     };
 
-    // Answer: what read made of the XML. Null if the program failed, took longer than patience, or wrote no XML. Errors:
-    // the beginning of what it wrote to standard error. Throws OperationCanceledException only.
+    // Answer: what read made of the XML. Null if the program failed, took longer than patience, or wrote no XML.
+    // Errors: the beginning of what it wrote to standard error. variable: one more for its environment. Throws
+    // OperationCanceledException only.
     public static async Task<(T? Answer, string Errors)> AskAsync<T>(
         string program,
         IEnumerable<string> arguments,

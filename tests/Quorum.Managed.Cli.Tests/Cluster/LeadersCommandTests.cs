@@ -92,8 +92,8 @@ public sealed class LeadersCommandTests
         CommandRun after = await RunAsync(node, "wait", "--leader", _name, "--timeout", "1s");
         Assert.That(after.ExitCode, Is.EqualTo(ExitCodes.NotQuorate), after.Out + after.Error);
         Assert.That(after.Error, Does.Contain("inquorate"));
-        end.SetResult();
         await stop.CancelAsync();
+        end.SetResult();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
 

@@ -15,13 +15,14 @@ public sealed class ExecPacemakerTests : ExecFixture
 
     private FakeCrmMon _pacemaker = null!;
 
-    [Test]
-    public async Task Standby_ends_the_command_and_its_end_starts_it_again()
+    [TestCase("online standby", "", "this node is in standby")]
+    [TestCase("online", "stop-all-resources", "Pacemaker keeps all services stopped")]
+    public async Task Standby_ends_the_command_and_its_end_starts_it_again(string node, string cluster, string why)
     {
         await using NodeProcess exec = Start(FakeCrmMon.Answer());
         int first = await StartedAsync(exec);
-        await _pacemaker.SayAsync(FakeCrmMon.Answer("online standby"));
-        await SaysAsync(exec, "permission lost, stopping the command: this node is in standby");
+        await _pacemaker.SayAsync(FakeCrmMon.Answer(node, cluster: cluster));
+        await SaysAsync(exec, "permission lost, stopping the command: " + why);
         await GoneAsync(first);
         await _pacemaker.SayAsync(FakeCrmMon.Answer());
         Assert.That(await StartedAsync(exec), Is.Not.EqualTo(first));

@@ -32,7 +32,7 @@ public sealed class PacemakerViewTests
         """;
 
     private const string Node2 = """<node name="node2" id="2" online="true" standby="false" standby_onfail="false" """
-        + """maintenance="false" pending="false" unclean="false" """;
+        + """maintenance="false" pending="false" unclean="false" shutdown="false" """;
 
     [Test]
     public void Nodes_are_those_of_corosync_and_fencings_those_that_succeeded()
@@ -52,7 +52,7 @@ public sealed class PacemakerViewTests
     [TestCase("online='true' standby_onfail='true'", true, "standby")]
     [TestCase("online='true' maintenance='true'", true, "maintenance")]
     [TestCase("online='true' standby='true' maintenance='true'", true, "standby, maintenance")]
-    [TestCase("online='true' standby='true' pending='true'", true, "pending: Pacemaker is stopped or starting")]
+    [TestCase("online='true' standby='true' pending='true'", true, "pending: Pacemaker is stopped or joining")]
     [TestCase("online='true' shutdown='true'", true, "shutting down")]
     [TestCase("online='false' standby='true'", false, "off, last fenced at 2026-12-21 10:00 UTC, standby")]
     [TestCase("online='true' unclean='true'", true, "to be fenced")]
@@ -131,13 +131,14 @@ public sealed class PacemakerViewTests
             .Replace("<nodes>", "<nodes new='1'><new><node name='x' id='9'/></new>", StringComparison.Ordinal)
             .Replace("<summary>", "<new><nodes><node name='x' id='9'/></nodes></new><summary new='1'>", StringComparison.Ordinal)
             .Replace("type=\"member\"", "type=\"member\" new=\"1\"", StringComparison.Ordinal);
-        Assert.That(Parse(later)!.Nodes, Is.EqualTo(Parse(Healthy)!.Nodes));
+        Assert.That(string.Concat(Parse(later)!.Nodes), Is.EqualTo(string.Concat(Parse(Healthy)!.Nodes)));
     }
 
-    // When one of two nodes is gone it is too late to say it.
+    // When a node is gone it is too late to say it.
+    [TestCase(1, false)]
     [TestCase(2, true)]
-    [TestCase(3, false)]
-    public async Task Status_of_two_nodes_says_at_once_that_fencing_is_disabled(int nodes, bool says)
+    [TestCase(3, true)]
+    public async Task Status_of_several_nodes_says_at_once_that_fencing_is_disabled(int nodes, bool says)
     {
         SimulatedCluster cluster = new(nodes) { Quorum = new() { TwoNode = nodes == 2 } };
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
@@ -148,7 +149,7 @@ public sealed class PacemakerViewTests
             {
                 View = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) }),
             },
-            Pacemaker = Parse(Healthy)! with { HasFencing = false },
+            Pacemaker = new(Parse(Healthy)! with { HasFencing = false }),
         });
         Assert.That(writer.ToString(), says ? Does.Contain("fencing is disabled") : Does.Not.Contain("fencing"));
     }

@@ -48,7 +48,7 @@ public sealed class StatusJsonTests
 
         const string Expected =
             ""","validUntil":null,"clusterName":"blue","votes":{"expected":3,"total":2,"quorum":2},"nodes":[""" +
-            """{"id":1,"name":"alpha","votes":1,"state":"member"},{"id":2,"state":"absent"}]}""" + "\n";
+            """{"id":1,"name":"alpha","votes":1,"state":"member"},{"id":2,"state":"absent"}],"problems":[]}""" + "\n";
         Assert.That(writer.ToString(), Does.EndWith(Expected));
     }
 

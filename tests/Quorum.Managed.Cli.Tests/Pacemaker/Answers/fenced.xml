@@ -1,0 +1,59 @@
+<pacemaker-result api-version="2.25" request="crm_mon --output-as=xml --fence-history=3 --inactive">
+  <pacemakerd sys_from="pacemakerd" state="running" last_updated="2026-12-25 19:00:02Z"/>
+  <summary>
+    <stack type="corosync"/>
+    <current_dc present="true" version="2.1.5-a3f44794f94" name="node1" id="1" with_quorum="true" mixed_version="false"/>
+    <last_update time="Fri Dec 25 19:00:03 2026"/>
+    <last_change time="Fri Dec 25 18:59:43 2026" user="root" client="crm_attribute" origin="node1"/>
+    <nodes_configured number="3"/>
+    <resources_configured number="7" disabled="0" blocked="0"/>
+    <cluster_options stonith-enabled="true" symmetric-cluster="true" no-quorum-policy="stop" maintenance-mode="false" stop-all-resources="false" stonith-timeout-ms="60000" priority-fencing-delay-ms="0"/>
+  </summary>
+  <nodes>
+    <node name="node1" id="1" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="3.16.1" shutdown="false" expected_up="true" is_dc="true" resources_running="3" type="member"/>
+    <node name="node2" id="2" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="3.16.1" shutdown="false" expected_up="true" is_dc="false" resources_running="3" type="member"/>
+    <node name="node3" id="3" online="false" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" shutdown="false" expected_up="false" is_dc="false" resources_running="0" type="member"/>
+  </nodes>
+  <resources>
+    <resource id="switch" resource_agent="stonith:fence_switch" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node1" id="1" cached="true"/>
+    </resource>
+    <resource id="web" resource_agent="ocf:quorum:moody" role="Started" target_role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node2" id="2" cached="true"/>
+    </resource>
+    <clone id="db-clone" multi_state="true" unique="false" managed="true" disabled="false" failed="false" failure_ignored="false">
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Promoted" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="node2" id="2" cached="true"/>
+      </resource>
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Unpromoted" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="node1" id="1" cached="true"/>
+      </resource>
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Stopped" active="false" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="0"/>
+    </clone>
+    <resource id="lead" resource_agent="ocf:quorum:leader" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node2" id="2" cached="true"/>
+    </resource>
+    <resource id="disk" resource_agent="ocf:quorum:moody" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node1" id="1" cached="true"/>
+    </resource>
+  </resources>
+  <node_attributes>
+    <node name="node1">
+      <attribute name="master-db" value="5"/>
+    </node>
+    <node name="node2">
+      <attribute name="master-db" value="10"/>
+    </node>
+  </node_attributes>
+  <fence_history>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="success" delegate="node2" completed="2026-12-25 18:59:51Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:40Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:38Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:35Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:32Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:30Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:27Z"/>
+    <fence_event action="reboot" target="node3" client="pacemaker-controld.41" origin="node1" status="failed" delegate="node1" completed="2026-12-25 18:59:25Z"/>
+  </fence_history>
+  <status code="0" message="OK"/>
+</pacemaker-result>

@@ -1,0 +1,54 @@
+<pacemaker-result api-version="2.25" request="crm_mon --output-as=xml --fence-history=3 --inactive">
+  <pacemakerd sys_from="pacemakerd" state="running" last_updated="2026-12-25 18:55:59Z"/>
+  <summary>
+    <stack type="corosync"/>
+    <current_dc present="true" version="2.1.5-a3f44794f94" name="node1" id="1" with_quorum="true" mixed_version="false"/>
+    <last_update time="Fri Dec 25 18:55:59 2026"/>
+    <last_change time="Fri Dec 25 18:55:27 2026" user="root" client="crm_resource" origin="node1"/>
+    <nodes_configured number="3"/>
+    <resources_configured number="6" disabled="0" blocked="0"/>
+    <cluster_options stonith-enabled="true" symmetric-cluster="true" no-quorum-policy="stop" maintenance-mode="false" stop-all-resources="false" stonith-timeout-ms="60000" priority-fencing-delay-ms="0"/>
+  </summary>
+  <nodes>
+    <node name="node1" id="1" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="3.16.1" shutdown="false" expected_up="true" is_dc="true" resources_running="2" type="member"/>
+    <node name="node2" id="2" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="3.16.1" shutdown="false" expected_up="true" is_dc="false" resources_running="2" type="member"/>
+    <node name="node3" id="3" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="3.16.1" shutdown="false" expected_up="true" is_dc="false" resources_running="1" type="member"/>
+  </nodes>
+  <resources>
+    <resource id="switch" resource_agent="stonith:fence_switch" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node1" id="1" cached="true"/>
+    </resource>
+    <resource id="web" resource_agent="ocf:quorum:moody" role="Stopped" target_role="Started" active="false" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="0"/>
+    <clone id="db-clone" multi_state="true" unique="false" managed="true" disabled="false" failed="false" failure_ignored="false">
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Promoted" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="node2" id="2" cached="true"/>
+      </resource>
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Unpromoted" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="node3" id="3" cached="true"/>
+      </resource>
+      <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Unpromoted" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="node1" id="1" cached="true"/>
+      </resource>
+    </clone>
+    <resource id="lead" resource_agent="ocf:quorum:leader" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node2" id="2" cached="true"/>
+    </resource>
+  </resources>
+  <node_attributes>
+    <node name="node1">
+      <attribute name="master-db" value="5"/>
+    </node>
+    <node name="node2">
+      <attribute name="master-db" value="10"/>
+    </node>
+    <node name="node3">
+      <attribute name="master-db" value="5"/>
+    </node>
+  </node_attributes>
+  <failures>
+    <failure op_key="web_start_0" node="node2" exitstatus="error" exitreason="it can&amp;apos;t start" exitcode="1" call="23" status="complete" last-rc-change="2026-12-25 18:55:46Z" queued="0" exec="21" interval="0" task="start"/>
+    <failure op_key="web_start_0" node="node3" exitstatus="error" exitreason="it can&amp;apos;t start" exitcode="1" call="41" status="complete" last-rc-change="2026-12-25 18:55:46Z" queued="0" exec="9" interval="0" task="start"/>
+    <failure op_key="web_start_0" node="node1" exitstatus="error" exitreason="it can&amp;apos;t start" exitcode="1" call="22" status="complete" last-rc-change="2026-12-25 18:55:46Z" queued="0" exec="26" interval="0" task="start"/>
+  </failures>
+  <status code="0" message="OK"/>
+</pacemaker-result>
