@@ -35,6 +35,9 @@ PATIENCE = 120
 # Times that differ by less are the same. A lease is renewed about once a second, and each program has its own.
 TOLERANCE = 1.5
 
+# A program that has done something within this time is at work.
+RECENT = 2
+
 # Programs, fact, the former release's value, today's. A time can be "longer" and "shorter".
 INTENDED = [
     # The token of finished work is cancelled when others may act: at once in an election, else on a loss of quorum.
@@ -216,7 +219,7 @@ def facts(events, fault, over, is_process):
         again = next((at for at, event in later if event == 'start'), None)
         last = max((at for at, event in later if event == 'write' and (again is None or at < again)), default=fault)
         found['started again'] = 'no' if again is None else 'yes'
-        found['wrote for'] = math.inf if over and last > over - 0.5 else round(last - fault, 1)
+        found['wrote for'] = math.inf if over and last > over - RECENT else round(last - fault, 1)
     return found
 
 
@@ -225,7 +228,7 @@ def wait_until_all_work(trials):
     start = time.monotonic()
     while True:
         time.sleep(0.2)
-        idle = [program for trial in trials for program in trial.idle(max(start, time.monotonic() - 0.5))]
+        idle = [program for trial in trials for program in trial.idle(max(start, time.monotonic() - RECENT))]
         if not idle or time.monotonic() > start + PATIENCE:
             return idle
 
