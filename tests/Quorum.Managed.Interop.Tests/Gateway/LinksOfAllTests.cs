@@ -20,7 +20,9 @@ public sealed partial class LinksOfAllTests : CorosyncFixture
     [Test]
     public async Task Table_shows_a_loss_in_one_direction_and_names_the_nodes_that_did_not_answer()
     {
-        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
+        // During the loss corosync forms ring after ring. With a short token timeout it answers nobody in between.
+        await using CorosyncCluster cluster =
+            await CorosyncCluster.StartAsync(new() { Nodes = 3, DefaultTiming = true });
         string[] everywhere = ["--listen", "0.0.0.0:9764", "--allow-remote"];
         await using GatewayProcess second = await NodeGateway.StartAsync(cluster, 2, _folder, everywhere);
         CommandResult result = await UntilAsync(1, "1m", "node2 up - up node1 node2 node3", "node3 ? ? - ?");
