@@ -98,12 +98,12 @@ configuration=Release
 analyzers=${full:+true}
 solution=Quorum.Managed.sln
 [[ -z $quick ]] || solution=tests/Quick.slnf
+# Most processes end before it would pay to compile their methods a second time. Measured: a seventh less processor time.
+export DOTNET_TieredPGO=0
 dotnet build $solution -c $configuration -v quiet -nologo -p:UseSharedCompilation=true \
     -p:RunAnalyzers=${analyzers:-false} ||
     { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
-# Most processes of the tests end before it would pay to compile their methods a second time. Measured: a seventh less
-# processor time.
-export DOTNET_TieredPGO=0 DOTNET_TC_CallCountingDelayMs=3000
+export DOTNET_TC_CallCountingDelayMs=3000
 # The compiler's server would take processor time and memory from the tests.
 [[ ${CI-} != true ]] || timeout 60 dotnet build-server shutdown --vbcscompiler >/dev/null
 
@@ -196,15 +196,16 @@ others() {
 interop=Quorum.Managed.Interop.Tests
 # Wait for corosync's own timeouts, or take long otherwise.
 leases=(CutOverlap QuorumDevice WakeUp Survivor SingleShot Leased)
-patient=(Exec ExecStrict Exporter Gateway GeneratedScenario LeaderFault PacemakerExec PacemakerLeader ServiceScenario ThreeNodeServiceScenario)
+patient=(Exec ExecStrict Exporter Gateway GeneratedScenario ServiceScenario ThreeNodeServiceScenario)
+leaders=(CronJob FormerRelease LeaderFault PacemakerExec PacemakerLeader)
+# Need libquorum.so.5, which they build.
+libquorum=(Libquorum LibquorumGuest LibquorumPacemaker LibquorumSample)
 # The simulator's and the library's arithmetic of votes beside clusters with each option of votequorum.
 votes=(QuorumOptions ExplanationCluster FencingToken)
 # Need the static file.
 static_file=(Container ContainerPages FrozenClient NoNativeLibrary Podman PodmanSocketFile StaticFile)
 # Only --all runs them.
 rare=(HarnessFault Keepalived RootlessPodman Idle)
-# Compile and pack what a release has.
-releases=(AheadOfTime Compatibility LinuxPackage Package Release SampleCopy Site)
 # What the unit projects leave out, unless everything runs.
 declare -A left_out=(
     [Quorum.Managed.Architecture.Tests]='Name!~Program_with_all_libraries'
@@ -213,8 +214,10 @@ declare -A left_out=(
 # Without arguments only the projects of tests/Quick.slnf run. What starts many programs is left to CI, because each start
 # on .NET takes a fifth of a second of processor time. So is what makes load.
 if [[ -n $quick ]]; then
-    programs=(FirstProcess FollowProcess FormerScripts LeaderAgent Limit OldDaemon Output Terminal WatchProcess)
+    programs=(FirstProcess FollowProcess FormerScripts LeaderAgent Limit OldDaemon Output PacemakerCommand Terminal
+        WatchProcess)
     left_out[Quorum.Managed.Cli.Tests]="($(others "${programs[@]}")&FullyQualifiedName!~.Exec)|$(fixtures ExecRestart)"
+    left_out[Quorum.Managed.Hosting.Tests]=$(others HungWork)
     left_out[Quorum.Managed.Gateway.Tests]=$(fixtures Assurance Request)
     left_out[Quorum.Managed.Testing.Tests]=$(others HostileClient HostileServer Load MonitorSoak RandomClient Soak)
 fi
@@ -325,6 +328,7 @@ else
     make_static
     start run $interop-leases $interop --filter "$(fixtures "${leases[@]}")"
     start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
+    start run $interop-leaders $interop --filter "$(fixtures "${leaders[@]}")"
     start run $interop-votes $interop --filter "$(fixtures "${votes[@]}")"
     start run $interop-static $interop --filter "$(fixtures "${static_file[@]}")"
     start on_dotnet
@@ -332,9 +336,10 @@ else
     make_gateway
     # Those two take the processors, the clusters mostly wait.
     for name in "${units[@]:0:2}"; do start unit "$name"; done
+    start run $interop-libquorum $interop --filter "$(fixtures "${libquorum[@]}")"
     start run $interop-commands $interop --filter "$(fixtures "${commands[@]}")"
-    start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${votes[@]}" \
-        "${static_file[@]}" "${rare[@]}" "${busy[@]}" "${commands[@]}" "${scenarios[@]}")"
+    start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${leaders[@]}" "${votes[@]}" \
+        "${libquorum[@]}" "${static_file[@]}" "${rare[@]}" "${busy[@]}" "${commands[@]}" "${scenarios[@]}")"
     start run $interop-scenarios $interop --filter "$(fixtures "${scenarios[@]}")"
     if [[ -n $all ]]; then
         start socket "${either[@]}" "${either_command[@]}"

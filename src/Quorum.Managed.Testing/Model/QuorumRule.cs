@@ -4,7 +4,7 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Testing;
 
 // Decides whether a node is quorate, as votequorum does. Each node decides for itself, from what the members of its
-// ring knew before. Measured: protocol-docs/votequorum.md, "Who is quorate".
+// ring knew before. Measured: protocol-docs/daemon-behaviour.md, "Who is quorate".
 internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState> nodes)
 {
     // The largest sum of all votes, including a device's, because the sum is counted in 32 bits.

@@ -4,8 +4,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // What decides about quorum besides the votes and is not in any message of votequorum: options of corosync.conf's
-// quorum section, and what the running daemon remembers of earlier rings. Measured: protocol-docs/votequorum.md, "Who
-// is quorate".
+// quorum section, and what the running daemon remembers of earlier rings. Measured: protocol-docs/daemon-behaviour.md,
+// "Who is quorate".
 internal sealed record VoteSettings
 {
     private const string Runtime = "runtime.votequorum.";

@@ -9,7 +9,7 @@ namespace Quorum.Managed;
 /// <remarks>
 /// Use it to inform people and to plan work. Whether a workload may run now is a question for
 /// <see cref="QuorumMonitor"/>. If an option of votequorum or a quorum device leaves the answer open, it is unknown
-/// here too, and never a yes. Source: votequorum(5); protocol-docs/votequorum.md, "Who is quorate".
+/// here too, and never a yes. Source: votequorum(5); protocol-docs/daemon-behaviour.md, "Who is quorate".
 /// </remarks>
 public sealed class QuorumExplanation
 {

@@ -4,7 +4,7 @@ namespace Quorum.Managed;
 
 // Whether a set of nodes is quorate, by each option of votequorum(5) and by the algorithm of the quorum device. The
 // reason, the forecast and the way back all ask this rule, so they cannot contradict each other. It follows what
-// corosync does: protocol-docs/votequorum.md, "Who is quorate".
+// corosync does: protocol-docs/daemon-behaviour.md, "Who is quorate".
 internal sealed class VoteRule(VoteCount count)
 {
     // More combinations help nobody, and many nodes have very many.
