@@ -140,8 +140,8 @@ public class RingTests
     public void Two_copies_of_each_end_take_turns_as_after_a_fork()
     {
         using MemoryRing memory = new(64);
-        RingWriter[] writers = [new(memory.Ring), new(memory.Ring)];
-        RingReader[] readers = [new(memory.Ring), new(memory.Ring)];
+        RingWriter[] writers = [new(memory.Ring, survivesFork: true), new(memory.Ring, survivesFork: true)];
+        RingReader[] readers = [new(memory.Ring, survivesFork: true), new(memory.Ring, survivesFork: true)];
         byte[] buffer = new byte[1];
         for (byte i = 0; i < 100; i++)
         {

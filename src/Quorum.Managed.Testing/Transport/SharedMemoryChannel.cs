@@ -52,8 +52,9 @@ internal sealed unsafe class SharedMemoryChannel : ServerChannel
 
     public override int TryReadRequest(Span<byte> destination) => _requests.TryRead(destination);
 
-    // A damaged chunk is written without the ring's writer. The position still comes from the writer, which checks it,
-    // because the client can write any number into the ring's header.
+    // A damaged chunk is written without the ring's writer, so the writer's index does not move, and no more responses
+    // can be sent afterwards. The position comes from the writer and not from the ring's header, because the client can
+    // write any number there.
     public override void Respond(ReadOnlySpan<byte> response, uint? wrongSize = null, uint? wrongMagic = null)
     {
         if (wrongSize is null && wrongMagic is null)

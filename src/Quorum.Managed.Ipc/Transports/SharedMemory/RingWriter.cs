@@ -5,20 +5,25 @@ namespace Quorum.Managed.Ipc.SharedMemory;
 // The writing end of a ring. A ring has one writer, used by one thread at a time.
 // protocol-docs/shared-memory-rings.md, "Writing".
 //
-// The write index is kept only in the header, and is checked at each use. So after fork(2), parent and child can take
-// turns with one connection.
+// A server keeps its own copy of the write index, so that a client cannot move it. A client uses the header's, and
+// checks it each time, so that after fork(2) parent and child can take turns with one connection.
 internal sealed class RingWriter
 {
     private readonly RingMemory _ring;
+    private readonly bool _survivesFork;
+    private uint _index;
 
-    public RingWriter(RingMemory ring)
+    public RingWriter(RingMemory ring, bool survivesFork = false)
     {
         _ring = ring;
-        _ = Index;
+        _survivesFork = survivesFork;
+        _index = IndexInHeader;
     }
 
     // Where the next chunk goes, in words.
-    public uint Index => RingMemory.CheckIndex(Volatile.Read(ref _ring.WriteIndex), _ring.Capacity, "write");
+    public uint Index => _survivesFork ? IndexInHeader : _index;
+
+    private uint IndexInHeader => RingMemory.CheckIndex(Volatile.Read(ref _ring.WriteIndex), _ring.Capacity, "write");
 
     // Commits a chunk and posts the semaphore. Returns false, without changing anything, if there is not enough space
     // for the chunk.
@@ -35,6 +40,7 @@ internal sealed class RingWriter
         Volatile.Write(ref _ring.Word(index + RingLayout.ChunkMagic), RingLayout.MagicAllocated);
         _ring.CopyIn(index + RingLayout.ChunkHeaderWords, payload);
         _ring.Word(index + RingLayout.ChunkSize) = (uint)payload.Length;
+        _index = next;
         Volatile.Write(ref _ring.WriteIndex, next);
         // Release: a reader that sees the magic sees the payload and the size.
         Volatile.Write(ref _ring.Word(index + RingLayout.ChunkMagic), RingLayout.MagicCommitted);
