@@ -51,26 +51,24 @@ internal sealed record LinksReport(
 
         try
         {
-            using JsonDocument status = JsonDocument.Parse(answer[(headers + "\r\n\r\n".Length)..]);
-            return Read(status.RootElement, view, from);
+            return Read(JsonTree.Parse(answer.Span[(headers + "\r\n\r\n".Length)..]), view, from);
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException
-            or FormatException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             return Missing(from, LinksProblem.NotUnderstood);
         }
     }
 
-    private static LinksReport Read(JsonElement status, ClusterView view, ClusterNode from)
+    private static LinksReport Read(JsonTree status, ClusterView view, ClusterNode from)
     {
-        JsonElement id = status.GetProperty("localNode");
-        string? cluster = status.GetProperty("clusterName").GetString();
-        if (id.ValueKind == JsonValueKind.Null)
+        JsonTree id = status["localNode"];
+        string? cluster = status["clusterName"].Text;
+        if (id.IsNull)
         {
             return Missing(from, LinksProblem.NoLinks);
         }
 
-        if (id.GetUInt32() != from.Id.Value
+        if (Whole(id) != from.Id.Value
             || (cluster is not null && view.ClusterName is { } own && !own.Equals(cluster, StringComparison.Ordinal)))
         {
             return Missing(from, LinksProblem.OtherNode);
@@ -85,11 +83,11 @@ internal sealed record LinksReport(
         List<ClusterNode> members = [];
         foreach (ClusterNode to in view.Nodes)
         {
-            foreach (JsonElement node in status.GetProperty("nodes").EnumerateArray())
+            foreach (JsonTree node in status["nodes"].Items)
             {
-                if (node.GetProperty("id").GetUInt32() == to.Id.Value)
+                if (Whole(node["id"]) == to.Id.Value)
                 {
-                    members.AddRange(node.GetProperty("state").GetString() is "member" or "leaving" ? [to] : []);
+                    members.AddRange(node["state"].Text is "member" or "leaving" ? [to] : []);
                     links.AddRange(to.Id == from.Id ? [] : LinksOf(node, to));
                     break;
                 }
@@ -100,36 +98,41 @@ internal sealed record LinksReport(
     }
 
     // Null if the gateway could not read this part.
-    private static double? AgeOf(JsonElement status, string name)
+    private static double? AgeOf(JsonTree status, string name)
     {
-        foreach (JsonElement part in status.GetProperty("parts").EnumerateArray())
+        foreach (JsonTree part in status["parts"].Items)
         {
-            if (part.GetProperty("name").ValueEquals(name)
-                && part.GetProperty("ageSeconds") is { ValueKind: not JsonValueKind.Null } age)
+            if (name.Equals(part["name"].Text, StringComparison.Ordinal)
+                && part["ageSeconds"] is { IsNull: false } age)
             {
-                return age.GetDouble();
+                return age.Number;
             }
         }
 
         return null;
     }
 
-    private static List<ReportedLink> LinksOf(JsonElement node, ClusterNode to)
+    private static List<ReportedLink> LinksOf(JsonTree node, ClusterNode to)
     {
         List<ReportedLink> links = [];
-        foreach (JsonElement link in node.GetProperty("links").EnumerateArray())
+        foreach (JsonTree link in node["links"].Items)
         {
-            int number = link.GetProperty("number").GetInt32();
-            if (number is < 0 or >= MostLinks || links.Exists(known => known.Number == number))
+            uint number = Whole(link["number"]);
+            if (number >= MostLinks || links.Exists(known => known.Number == number))
             {
-                throw new FormatException("No node has such a link.");
+                throw new JsonException("No node has such a link.");
             }
 
-            links.Add(Link(to, number, link.GetProperty("up").GetBoolean(), link.GetProperty("tested").GetBoolean()));
+            links.Add(Link(to, (int)number, link["up"].Truth, link["tested"].Truth));
         }
 
         return links;
     }
+
+    private static uint Whole(JsonTree value) =>
+        value.Number is >= 0 and <= uint.MaxValue and var number && double.IsInteger(number)
+            ? (uint)number
+            : throw new JsonException("Ids and link numbers are whole numbers.");
 
     // A transport that does not test its links calls them up until the node is lost.
     private static ReportedLink Link(ClusterNode to, int number, bool isUp, bool isTested) =>
