@@ -64,6 +64,25 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         peer.WaitClosed();
     }
 
+    [Test]
+    public async Task End_of_a_join_that_was_given_up_is_asked_again_until_the_daemon_takes_it()
+    {
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<RawPeer> served = ServeUntilEndAsync(asked);
+        using CpgConnection connection = await ConnectAsync();
+        using CancellationTokenSource cancellation = new();
+        Task join = connection.JoinAsync("refused-end", cancellation.Token).AsTask();
+        await Wait.ForAsync(asked.Task);
+        await cancellation.CancelAsync();
+        Assert.That(async () => await join, Throws.InstanceOf<OperationCanceledException>());
+
+        RawPeer peer = await served;
+        peer.Respond(Status(CpgFinalizeRequest.ResponseId, (int)CorosyncError.TryAgain));
+        Assert.That(peer.ReadRequest()[0], Is.EqualTo(CpgFinalizeRequest.Id));
+        peer.Respond(Status(CpgFinalizeRequest.ResponseId));
+        peer.WaitClosed();
+    }
+
     // Otherwise a process that tries again while rings are formed fills /dev/shm, and takes its first join for the last.
     [Test]
     public async Task Join_after_one_that_was_given_up_waits_for_its_end_and_takes_another_number()
