@@ -206,9 +206,12 @@ votes=(QuorumOptions ExplanationCluster FencingToken)
 static_file=(Container ContainerPages FrozenClient NoNativeLibrary Podman PodmanSocketFile StaticFile)
 # Only --all runs them.
 rare=(HarnessFault Keepalived RootlessPodman Idle)
+# The tests that compile ahead have a run of their own. Only --all compiles a program with all libraries.
+architecture=Quorum.Managed.Architecture.Tests
+ahead=$(fixtures AheadOfTime)
+[[ -n $all ]] || ahead+='&Name!~Program_with_all_libraries'
 # What the unit projects leave out, unless everything runs.
 declare -A left_out=(
-    [Quorum.Managed.Architecture.Tests]='Name!~Program_with_all_libraries'
     [Quorum.Managed.Interleaving.Tests]='Name!~A_mutant_is_found'
 )
 # Without arguments only the projects of tests/Quick.slnf run. What starts many programs is left to CI, because each start
@@ -326,16 +329,18 @@ elif [[ -n $quick ]]; then
     wait
 else
     make_static
+    # It takes longest, so it begins first.
+    start run $architecture $architecture --filter "$(others AheadOfTime)"
     start run $interop-leases $interop --filter "$(fixtures "${leases[@]}")"
     start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
     start run $interop-leaders $interop --filter "$(fixtures "${leaders[@]}")"
     start run $interop-votes $interop --filter "$(fixtures "${votes[@]}")"
     start run $interop-static $interop --filter "$(fixtures "${static_file[@]}")"
-    start on_dotnet
     # While the clusters above mostly wait.
     make_gateway
-    # Those two take the processors, the clusters mostly wait.
-    for name in "${units[@]:0:2}"; do start unit "$name"; done
+    start run $architecture-ahead $architecture --filter "$ahead"
+    start unit "${units[1]}"
+    start on_dotnet
     start run $interop-libquorum $interop --filter "$(fixtures "${libquorum[@]}")"
     start run $interop-commands $interop --filter "$(fixtures "${commands[@]}")"
     start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${leaders[@]}" "${votes[@]}" \

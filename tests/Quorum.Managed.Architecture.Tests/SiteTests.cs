@@ -53,7 +53,7 @@ public sealed class SiteTests
     }
 
     // Tables and code scroll by themselves. The last two have names that are longer than a line.
-    [TestCase("index.html", "begin with")]
+    [TestCase("index.html", "Begin with")]
     [TestCase("docs/command.html", "Exit codes")]
     [TestCase("samples/README.html", "use it for")]
     [TestCase("docs/from-libquorum.html", "Where it differs")]

@@ -39,9 +39,11 @@ public sealed class LibquorumPacemakerTests
 
         Task<string> OnFirstAsync(string script) => cluster.RunAsync("exec", "1", "sh", "-c", script);
 
-        // No event announces what the controller has learned, so its view is polled.
+        // No event announces what the controller has learned, so its view is polled. The view that is judged is the one
+        // that is printed, because a busy machine can lose a node again for a moment.
         async Task AddViewAsync(int members) => story.Append(await OnFirstAsync(
-            $"until [ $(crm_node -l | grep -c member) = {members} ] && [ $(crm_node -q) = {members / 2} ]; "
-            + "do sleep 0.5; done; echo $(crm_node -q; crm_node -l | sort)"));
+            "until view=$(crm_node -q; crm_node -l | sort); "
+            + $"[ $(echo \"$view\" | grep -c member) = {members} ] && echo $view | grep -q '^{members / 2} '; "
+            + "do sleep 0.5; done; echo $view"));
     }
 }

@@ -145,7 +145,7 @@ public sealed class StrictRunTests : MonitorFixture
         await using QuorumMonitor monitor = await StartAsync();
         Assert.That(
             () => monitor.WaitForLeaseAsync(TimeSpan.FromSeconds(3), CancellationToken.None),
-            Throws.InvalidOperationException.With.Message.Contains("3 s"));
+            Throws.InvalidOperationException.With.Message.Contains("A step of 3.0 s"));
         Assert.That(
             () => Monitor.WaitForLeaseAsync(TimeSpan.Zero, CancellationToken.None),
             Throws.InvalidOperationException.With.Message.Contains("Leased"));
