@@ -238,7 +238,8 @@ either_command=(Cli ServicesCli Exec ExecStrict WatchLatency)
 unit_projects() {
     local first=(Architecture Cli Gateway Ipc Testing) name
     if [[ -n $quick ]]; then
-        sed -n 's|.*/\(Quorum.Managed[^/]*Tests\).csproj.*|\1|p' tests/Quick.slnf | grep -v Interop
+        echo Quorum.Managed.Testing.Tests
+        sed -n 's|.*/\(Quorum.Managed[^/]*Tests\).csproj.*|\1|p' tests/Quick.slnf | grep -vE 'Interop|Testing'
         return
     fi
     printf 'Quorum.Managed.%s.Tests\n' "${first[@]}"
