@@ -60,8 +60,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         Assert.That(() => connection.Dispatch(DispatchFlags.All), Throws.InstanceOf<ObjectDisposedException>());
 
         RawPeer peer = await served;
-        peer.Respond(Status(CpgFinalizeRequest.ResponseId));
-        peer.WaitClosed();
+        LetLeave(peer);
     }
 
     [Test]
@@ -77,10 +76,13 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         Assert.That(async () => await join, Throws.InstanceOf<OperationCanceledException>());
 
         RawPeer peer = await served;
-        peer.Respond(Status(CpgFinalizeRequest.ResponseId, (int)CorosyncError.TryAgain));
-        Assert.That(peer.ReadRequest()[0], Is.EqualTo(CpgFinalizeRequest.Id));
-        peer.Respond(Status(CpgFinalizeRequest.ResponseId));
-        peer.WaitClosed();
+        foreach (CorosyncError refusal in (CorosyncError[])[CorosyncError.TryAgain, CorosyncError.Busy])
+        {
+            peer.Respond(Status(CpgLeaveRequest.ResponseId, (int)refusal));
+            Assert.That(CpgLeaveRequest.Read(peer.ReadRequest()).Group, Is.EqualTo("refused-end"));
+        }
+
+        LetLeave(peer);
     }
 
     // Otherwise a process that tries again while rings are formed fills /dev/shm, and takes its first join for the last.
@@ -106,8 +108,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
             Assert.That((await waiting).HasRequest, Is.False);
         }
 
-        peer.Respond(Status(CpgFinalizeRequest.ResponseId));
-        peer.WaitClosed();
+        LetLeave(peer);
         uint number = 0;
         Task<RawPeer> joined = Daemon.ServeAsync(next =>
         {
@@ -133,6 +134,14 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         peer.Respond(Bytes(new CpgLocalGetResponse(CorosyncError.Ok, new NodeId(1)).WriteTo));
     }
 
+    private static void LetLeave(RawPeer peer)
+    {
+        peer.Respond(Status(CpgLeaveRequest.ResponseId));
+        Assert.That(peer.ReadRequest()[0], Is.EqualTo(CpgFinalizeRequest.Id));
+        peer.Respond(Status(CpgFinalizeRequest.ResponseId));
+        peer.WaitClosed();
+    }
+
     private static byte[] Members(params uint[] processes) => Bytes(new CpgMembershipResponse(
         CorosyncError.Ok, [.. processes.Select(static process => new CpgMember(new NodeId(1), process))]).WriteTo);
 
@@ -148,7 +157,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         peer.Respond(Members());
         _ = peer.ReadRequest();
         peer.Respond(Status(CpgJoinRequest.Id));
-        while (peer.ReadRequest()[0] != CpgFinalizeRequest.Id)
+        while (peer.ReadRequest()[0] != CpgLeaveRequest.Id)
         {
             peer.Respond(Members());
             _ = asked.TrySetResult();
