@@ -89,7 +89,10 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     {
         InvalidOperationException? refused = _next?.Exception?.InnerException as InvalidOperationException;
         TimeSpan? least = refused?.Data[nameof(IActingPeriod.LeastLeft)] as TimeSpan? ?? _term?.LeastLeft;
-        return WhyNotFits("the election " + election.Name, Grace, least) ?? refused?.Message;
+        return grace is null && least <= 2 * KillTime
+            ? $"corosync's timeouts are too short for the election {election.Name}: no time is left to stop the "
+                + "command. Raise totem.consensus."
+            : WhyNotFits("the election " + election.Name, Grace, least) ?? refused?.Message;
     }
 
     public override void LetGo()
@@ -134,7 +137,9 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         {
             _next = Task.Run(async () =>
             {
-                SharedTerm term = await election.EnterTermAsync(grace + KillTime, _stop.Token);
+                // The default grace is half of a term, so the other half must hold KillTime. Otherwise each node
+                // would win the lead and only then refuse, and "wait --leader" would say yes on all of them.
+                SharedTerm term = await election.EnterTermAsync((grace ?? KillTime) + KillTime, _stop.Token);
                 _ = term.Lost.UnsafeRegister(static changed => ((Action)changed!)(), _changed);
                 _changed();
                 return term;

@@ -31,6 +31,20 @@ public sealed class CronJobTests : DefaultTimingFixture
         await RunCronAsync([.. nodes.Where(node => node != leader)]);
     }
 
+    // The tests' own token timeout of 500 ms leaves no time to stop a command.
+    [Test]
+    public async Task Job_runs_nowhere_if_the_timeouts_are_too_short_for_a_leader()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
+        await using NodeProcess job = cluster.Node(1).Start([Program, "wait", "--leader", "too-short"]);
+        await using NodeProcess service =
+            cluster.Node(1).Start([Program, "exec", "--restart", "--leader", "too-short", "--", "true"]);
+        CommandResult refused = await service.WaitAsync(Wait.Bound);
+        Assert.That(refused.ExitCode, Is.EqualTo(64), refused.Error);
+        Assert.That(refused.Error, Does.Contain("timeouts are too short"));
+        Assert.That(job.HasExited, Is.False, "this node never led");
+    }
+
     private static string Line(string file, string start) => File.ReadLines(Path.Combine(Repository.Root, file))
         .Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..];
 
