@@ -3,7 +3,7 @@
 #   kubectl get pods -l app=quorum -o wide        READY 1/1: the node is quorate
 # The probe is a readiness probe. A liveness probe would restart the pod, which cannot bring quorum back and adds load
 # where the cluster is in trouble.
-# hostUsers: false does not go with it: Kubernetes refuses that together with hostNetwork. A namespace with pod security
+# hostUsers: false cannot be added: Kubernetes refuses that together with hostNetwork. A namespace with pod security
 # needs pod-security.kubernetes.io/enforce: privileged, for the host's network and /dev/shm.
 apiVersion: apps/v1
 kind: DaemonSet
