@@ -24,8 +24,12 @@ public sealed class JoinDuringFaultTests : CorosyncFixture
         using CancellationTokenSource stop = new();
         TaskCompletionSource[] complete =
             [.. Enumerable.Range(0, 3 * MembersOfNode).Select(static _ => new TaskCompletionSource())];
-        Task[] members = [.. complete.Select((all, i) => RunAsync(cluster.Node((i % 3) + 1), all, failures, stop.Token))];
-        await Wait.UntilAsync(() => failures.Count >= 4 * MembersOfNode, "joins that are given up");
+        ConcurrentBag<CorosyncNode> joined = [];
+        Task[] members =
+            [.. complete.Select((all, i) => RunAsync(cluster.Node((i % 3) + 1), all, joined, failures, stop.Token))];
+        // When all have got in between two rings, no more joins can fail.
+        await Wait.UntilAsync(
+            () => failures.Count >= 4 * MembersOfNode || joined.Count >= members.Length, "joins that are given up");
         await cluster.HealAsync();
         await Wait.ForAsync(Task.WhenAll(complete.Select(static one => one.Task)), "an event with all members");
 
@@ -37,7 +41,11 @@ public sealed class JoinDuringFaultTests : CorosyncFixture
 
     // As each user of groups does it: a new connection after each error.
     private static async Task RunAsync(
-        CorosyncNode node, TaskCompletionSource complete, ConcurrentBag<string> failures, CancellationToken stop)
+        CorosyncNode node,
+        TaskCompletionSource complete,
+        ConcurrentBag<CorosyncNode> joined,
+        ConcurrentBag<string> failures,
+        CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -46,6 +54,7 @@ public sealed class JoinDuringFaultTests : CorosyncFixture
                 await using CpgConnection connection = node.Network.Run(() => CpgConnection.Connect(
                     new() { ConnectTimeout = Wait.Bound, RequestTimeout = JoinTimeout }));
                 await connection.JoinAsync(Group, stop);
+                joined.Add(node);
                 await foreach (CpgNotification notification in connection.ReadNotificationsAsync(stop))
                 {
                     if (notification is CpgGroupChanged { Members.Count: 3 * MembersOfNode })
