@@ -206,9 +206,10 @@ votes=(QuorumOptions ExplanationCluster FencingToken)
 static_file=(Container ContainerPages FrozenClient NoNativeLibrary Podman PodmanSocketFile StaticFile)
 # Only --all runs them.
 rare=(HarnessFault Keepalived RootlessPodman Idle)
-# The tests that compile ahead have a run of their own. Only --all compiles a program with all libraries.
+# The tests that compile ahead, or need the gateway's file, have a run of their own. Only --all compiles a program with
+# all libraries.
 architecture=Quorum.Managed.Architecture.Tests
-ahead=$(fixtures AheadOfTime)
+ahead="($(fixtures AheadOfTime LinuxPackage))"
 [[ -n $all ]] || ahead+='&Name!~Program_with_all_libraries'
 # What the unit projects leave out, unless everything runs.
 declare -A left_out=(
@@ -331,7 +332,7 @@ elif [[ -n $quick ]]; then
 else
     make_static
     # It takes longest, so it begins first.
-    start run $architecture $architecture --filter "$(others AheadOfTime)"
+    start run $architecture $architecture --filter "$(others AheadOfTime LinuxPackage)"
     start run $interop-leases $interop --filter "$(fixtures "${leases[@]}")"
     start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
     start run $interop-leaders $interop --filter "$(fixtures "${leaders[@]}")"

@@ -98,6 +98,8 @@ public sealed class ExecWatchdogTests : ExecFixture
             () => (waiting = Living().Find(static process => NameOf(ParentOf(process)) == "quorum-guard")) > 0,
             "the process that waits");
         Kill(waiting, signal);
+        // On a busy machine a killed process takes a while to die. Until then it can still be made the command.
+        await Wait.UntilAsync(() => signal != NodeProcess.Kill || !Living().Contains(waiting), "its death");
         Simulator.Cluster.Heal();
         CommandResult end = await EndAsync(exec);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "ran\n")), end.Error);

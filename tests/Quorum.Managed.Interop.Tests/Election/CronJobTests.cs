@@ -9,10 +9,18 @@ namespace Quorum.Managed.Interop.Tests.Election;
 public sealed class CronJobTests : DefaultTimingFixture
 {
     private const string Name = "cron-leader";
+    private const string TooShort = "too-short";
     private const string Schedule = "0 3 * * * root ";
 
     private static string Program { get; } = Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND")
         is { Length: > 0 } file ? file : Quorum;
+
+    [OneTimeTearDown]
+    public void DeleteMemory()
+    {
+        File.Delete("/dev/shm/quorum_managed.election." + Name);
+        File.Delete("/dev/shm/quorum_managed.election." + TooShort);
+    }
 
     [Test]
     public async Task Job_runs_on_the_leader_and_on_the_next_one_if_the_leader_has_just_died()
@@ -36,9 +44,9 @@ public sealed class CronJobTests : DefaultTimingFixture
     public async Task Job_runs_nowhere_if_the_timeouts_are_too_short_for_a_leader()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
-        await using NodeProcess job = cluster.Node(1).Start([Program, "wait", "--leader", "too-short"]);
+        await using NodeProcess job = cluster.Node(1).Start([Program, "wait", "--leader", TooShort]);
         await using NodeProcess service =
-            cluster.Node(1).Start([Program, "exec", "--restart", "--leader", "too-short", "--", "true"]);
+            cluster.Node(1).Start([Program, "exec", "--restart", "--leader", TooShort, "--", "true"]);
         CommandResult refused = await service.WaitAsync(Wait.Bound);
         Assert.That(refused.ExitCode, Is.EqualTo(64), refused.Error);
         Assert.That(refused.Error, Does.Contain("timeouts are too short"));
