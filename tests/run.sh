@@ -100,21 +100,28 @@ solution=Quorum.Managed.sln
 [[ -z $quick ]] || solution=tests/Quick.slnf
 # Most processes end before it would pay to compile their methods a second time. Measured: a seventh less processor time.
 export DOTNET_TieredPGO=0
-dotnet build $solution -c $configuration -v quiet -nologo -p:UseSharedCompilation=true \
-    -p:RunAnalyzers=${analyzers:-false} ||
+# Hundreds of processes start and share the processors. These settings make a start cheaper, and keep idle threads from
+# spinning.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0 DOTNET_gcServer=0
+export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+# One compiler serves this build and those of the tests. A new one for each project would take five times as long.
+export UseSharedCompilation=true
+results=$(mktemp -d)
+clean_up() {
+    rm -rf "$results"
+    [[ ${CI-} != true ]] || timeout 60 dotnet build-server shutdown --vbcscompiler >/dev/null
+}
+trap clean_up EXIT
+dotnet build $solution -c $configuration -v quiet -nologo -p:RunAnalyzers=${analyzers:-false} ||
     { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
 export DOTNET_TC_CallCountingDelayMs=3000
-# The compiler's server would take processor time and memory from the tests.
-[[ ${CI-} != true ]] || timeout 60 dotnet build-server shutdown --vbcscompiler >/dev/null
 
 # On CI the semaphores of a newer musl than this machine's, too.
 [[ ${CI-} != true && -z $all ]] || export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/versions/musl-cc.sh}
 
 mkdir -p artifacts/tests
-results=$(mktemp -d)
 # What "time" prints: the seconds of processors that a command and what it waited for have used.
 TIMEFORMAT='%0U %0S'
-trap 'rm -rf "$results"' EXIT
 
 # Prints "passed failed skipped" of a trx file, and writes the tests that failed or were skipped to a file.
 read_results() { # TRX FILE
@@ -195,9 +202,10 @@ others() {
 
 interop=Quorum.Managed.Interop.Tests
 # Wait for corosync's own timeouts, or take long otherwise.
-leases=(CutOverlap QuorumDevice WakeUp Survivor SingleShot Leased)
-patient=(Exec ExecStrict Exporter Gateway GeneratedScenario ServiceScenario ThreeNodeServiceScenario)
-leaders=(CronJob FormerRelease LeaderFault PacemakerExec PacemakerLeader)
+leases=(CutOverlap QuorumDevice WakeUp Survivor Leased)
+leaders=(FormerRelease LeaderFault PacemakerLeader)
+patient=(CronJob Exec ExecStrict PacemakerAgent PacemakerExec SingleShot)
+gateways=(Exporter Gateway LinksOfAll NamelessNodes Prometheus)
 # Need libquorum.so.5, which they build.
 libquorum=(Libquorum LibquorumGuest LibquorumPacemaker LibquorumSample)
 # The simulator's and the library's arithmetic of votes beside clusters with each option of votequorum.
@@ -228,8 +236,8 @@ fi
 # And these on real clusters.
 quick_on_clusters=(Cli Cluster MonitorCluster OneNodeScenario Readme SingleNode)
 # The command beside the native tools, on clusters that change. They mostly wait.
-commands=(Cli ModelV0Cli ServicesCli TwoLinksCli MonitorCluster Prometheus)
-scenarios=(OneNodeScenario ThreeNodesScenario)
+commands=(Cli ModelV0Cli ServicesCli TwoLinksCli MonitorCluster)
+scenarios=(OneNodeScenario ThreeNodesScenario GeneratedScenario ServiceScenario ThreeNodeServiceScenario)
 # They run when the machine is quiet, because they judge times or keep the machine busy.
 busy=(MonitorFault Load)
 # Take the transport from QUORUM_TEST_IPC.
@@ -237,7 +245,7 @@ either=(Cluster DaemonDeath SingleNode)
 either_command=(Cli ServicesCli Exec ExecStrict WatchLatency)
 # The names of the unit projects, the longest first.
 unit_projects() {
-    local first=(Architecture Cli Gateway Ipc Testing) name
+    local first=(Architecture Cli Testing Ipc Gateway) name
     if [[ -n $quick ]]; then
         echo Quorum.Managed.Testing.Tests
         sed -n 's|.*/\(Quorum.Managed[^/]*Tests\).csproj.*|\1|p' tests/Quick.slnf | grep -vE 'Interop|Testing'
@@ -258,7 +266,7 @@ unit() { # NAME [arguments of dotnet test]
 }
 
 # Runs a command in the background, when fewer than this many run. Tests on clusters mostly wait.
-at_once=6
+at_once=8
 start() { # COMMAND..
     while (($(jobs -rp | wc -l) >= at_once)); do wait -n; done
     "$@" &
@@ -330,24 +338,26 @@ elif [[ -n $quick ]]; then
     for name in "${units[@]}"; do start unit "$name"; done
     wait
 else
-    make_static
-    # It takes longest, so it begins first.
-    start run $architecture $architecture --filter "$(others AheadOfTime LinuxPackage)"
+    # The programs are compiled beside runs that mostly wait. Then the long runs begin, and the short ones fill the end.
     start run $interop-leases $interop --filter "$(fixtures "${leases[@]}")"
-    start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
     start run $interop-leaders $interop --filter "$(fixtures "${leaders[@]}")"
     start run $interop-votes $interop --filter "$(fixtures "${votes[@]}")"
-    start run $interop-static $interop --filter "$(fixtures "${static_file[@]}")"
-    # While the clusters above mostly wait.
+    make_static
+    start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
+    start run $interop-scenarios $interop --filter "$(fixtures "${scenarios[@]}")"
     make_gateway
-    start run $architecture-ahead $architecture --filter "$ahead"
+    start run $architecture $architecture --filter "$(others AheadOfTime LinuxPackage Site)"
+    start run $interop-static $interop --filter "$(fixtures "${static_file[@]}")"
     start unit "${units[1]}"
-    start on_dotnet
+    start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${leaders[@]}" "${votes[@]}" \
+        "${gateways[@]}" "${libquorum[@]}" "${static_file[@]}" "${rare[@]}" "${busy[@]}" "${commands[@]}" \
+        "${scenarios[@]}")"
+    start run $architecture-ahead $architecture --filter "$ahead"
+    start run $interop-gateways $interop --filter "$(fixtures "${gateways[@]}")"
     start run $interop-libquorum $interop --filter "$(fixtures "${libquorum[@]}")"
     start run $interop-commands $interop --filter "$(fixtures "${commands[@]}")"
-    start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${leaders[@]}" "${votes[@]}" \
-        "${libquorum[@]}" "${static_file[@]}" "${rare[@]}" "${busy[@]}" "${commands[@]}" "${scenarios[@]}")"
-    start run $interop-scenarios $interop --filter "$(fixtures "${scenarios[@]}")"
+    start run $architecture-site $architecture --filter "$(fixtures Site)"
+    start on_dotnet
     if [[ -n $all ]]; then
         start socket "${either[@]}" "${either_command[@]}"
     elif [[ ${CI-} == true ]]; then

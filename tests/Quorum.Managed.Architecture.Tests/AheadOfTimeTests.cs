@@ -12,8 +12,6 @@ public sealed class AheadOfTimeTests
     // The first bytes of a native program.
     private static readonly byte[] Elf = [0x7f, (byte)'E', (byte)'L', (byte)'F'];
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
-
     private string _folder = null!;
 
     [OneTimeSetUp]
@@ -132,7 +130,7 @@ public sealed class AheadOfTimeTests
             .. command is ["dotnet", "tool", ..] ? cache : [],
         ];
         await using NodeProcess process = NodeProcess.Start(command, environment, keepOutput: true);
-        CommandResult result = await process.WaitAsync(Patience);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
         return result.Output;
     }

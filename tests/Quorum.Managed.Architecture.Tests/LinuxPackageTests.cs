@@ -96,8 +96,6 @@ public sealed class LinuxPackageTests
 
     private const string Version = "9.8.7-rc-1";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-
     private string _folder = null!;
     private string? _standIns;
 
@@ -229,7 +227,7 @@ public sealed class LinuxPackageTests
         string packages = await StandInsAsync();
         await using NodeProcess process = NodeProcess.Start(
             ["bash", "-c", $"{program} {options} {packages}/{files}"], [], keepOutput: true);
-        CommandResult result = await process.WaitAsync(Patience);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         string[] errors =
         [
             .. (result.Output + result.Error).Split('\n')
@@ -249,7 +247,7 @@ public sealed class LinuxPackageTests
     private static async Task<string> RunAsync(params string[] command)
     {
         await using NodeProcess process = NodeProcess.Start(command, [], keepOutput: true);
-        CommandResult result = await process.WaitAsync(Patience);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
         return result.Output;
     }

@@ -10,7 +10,6 @@ namespace Quorum.Managed.Architecture.Tests;
 [SetUpFixture]
 public static partial class PackageFeed
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
     private static readonly Lazy<Task> Packing = new(PackAllAsync);
     private static string _mapping = "";
 
@@ -85,7 +84,7 @@ public static partial class PackageFeed
         KeyValuePair<string, string>[] environment =
             [new("MSBUILDDISABLENODEREUSE", "1"), .. command[1] == "pack" ? [] : cache];
         await using NodeProcess process = NodeProcess.Start(command, environment, keepOutput: true);
-        return await process.WaitAsync(Patience);
+        return await process.WaitAsync(Wait.BuildBound);
     }
 
     /// <summary>

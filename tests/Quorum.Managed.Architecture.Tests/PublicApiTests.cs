@@ -13,7 +13,7 @@ public sealed class PublicApiTests
             ["dotnet", "msbuild", project, "-nologo", $"-p:Built={Build.Configuration}"],
             [new("MSBUILDDISABLENODEREUSE", "1")],
             keepOutput: true);
-        CommandResult result = await comparison.WaitAsync(TimeSpan.FromMinutes(2));
+        CommandResult result = await comparison.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output);
     }
 }

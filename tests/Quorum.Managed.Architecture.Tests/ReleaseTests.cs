@@ -16,7 +16,6 @@ public sealed class ReleaseTests
 
     // The kind of custom debug information that holds Source Link's map. Portable PDB specification.
     private static readonly Guid SourceLink = new("CC110556-A091-4D38-9FEC-25AB9A351A6A");
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private string _folder = null!;
     private string _source = null!;
@@ -136,7 +135,7 @@ public sealed class ReleaseTests
         string target = Path.Combine(_folder, "refused");
         await using NodeProcess process = NodeProcess.Start(
             ["bash", Path.Combine(_source, "deploy/release.sh"), version, target], [], keepOutput: true);
-        CommandResult result = await process.WaitAsync(Patience);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.EqualTo(1));
         Assert.That(result.Error, Does.Contain(message));
         Assert.That(Directory.Exists(target), Is.False);
@@ -234,6 +233,6 @@ public sealed class ReleaseTests
         await using NodeProcess process =
             NodeProcess.Start(command, [new("RunAnalyzers", "false")], keepOutput: true);
         process.CloseInput();
-        return await process.WaitAsync(Patience);
+        return await process.WaitAsync(Wait.BuildBound);
     }
 }

@@ -4,15 +4,13 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// The site of docs/build.sh in a real Chromium, on a screen as narrow as a telephone's. Ignored without a Chromium, as
-/// the test of the gateway's page is.
+/// The site of docs/build.sh, and its pages in a real Chromium, on a screen as narrow as a telephone's. Those are ignored
+/// without a Chromium, as the test of the gateway's page is.
 /// </summary>
 [NonParallelizable]
 public sealed class SiteTests
 {
     private const int Narrow = 390;
-
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private string _folder = null!;
     private NodeProcess _server = null!;
@@ -21,11 +19,10 @@ public sealed class SiteTests
     [OneTimeSetUp]
     public async Task BuildAndServe()
     {
-        Browser.Require();
         _folder = Directory.CreateTempSubdirectory("quorum-site-").FullName;
         string script = Path.Combine(Repository.Root, "docs/build.sh");
         await using NodeProcess build = NodeProcess.Start(["bash", script], [], keepOutput: true);
-        CommandResult built = await build.WaitAsync(Patience);
+        CommandResult built = await build.WaitAsync(Wait.BuildBound);
         Assert.That(built.ExitCode, Is.Zero, built.Output + built.Error);
         string site = Path.Combine(Repository.Root, "artifacts/site");
         _server = NodeProcess.Start(
@@ -52,6 +49,11 @@ public sealed class SiteTests
         }
     }
 
+    // The script fails for a warning and for a link that leads nowhere.
+    [Test]
+    public void Site_is_built_and_begins_with_the_way_in() =>
+        Assert.That(PackageFeed.Read("artifacts/site/index.html"), Does.Contain("Begin with"));
+
     // Tables and code scroll by themselves. The last two have names that are longer than a line.
     [TestCase("index.html", "Begin with")]
     [TestCase("docs/command.html", "Exit codes")]
@@ -60,6 +62,7 @@ public sealed class SiteTests
     [TestCase("api/Quorum.Managed.Protocol.CfgShutdownFlags.html", "Regardless")]
     public async Task Nobody_scrolls_a_page_sideways(string page, string text)
     {
+        Browser.Require();
         string name = Path.GetFileNameWithoutExtension(page);
         await using Browser browser = await Browser.OpenAsync(_address + page, Path.Combine(_folder, name));
         await browser.ReadUntilAsync(text);

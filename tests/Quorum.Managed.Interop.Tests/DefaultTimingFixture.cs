@@ -9,7 +9,7 @@ public abstract class DefaultTimingFixture : CorosyncFixture
     private protected const string Stubborn =
         "trap '' TERM; echo start $$; while :; do sleep 1000 & wait $!; done";
 
-    private protected static string Quorum { get; } = Path.Combine(AppContext.BaseDirectory, "quorum");
+    private protected static string Quorum => QuorumCli.Program;
 
     private protected CorosyncCluster Cluster { get; private set; } = null!;
 

@@ -21,8 +21,6 @@ public sealed class ExecTests : CorosyncFixture
 
     private const int User1 = 10;
 
-    private static readonly string Quorum = Path.Combine(AppContext.BaseDirectory, "quorum");
-
     private CorosyncCluster _cluster = null!;
 
     [OneTimeSetUp]
@@ -218,7 +216,7 @@ public sealed class ExecTests : CorosyncFixture
     }
 
     private Task<CommandResult> RunAsync(int node, params string[] arguments) =>
-        _cluster.Node(node).RunAsync([Quorum, .. arguments]);
+        _cluster.Node(node).RunAsync([QuorumCli.Program, .. arguments]);
 
-    private NodeProcess Exec(params string[] arguments) => _cluster.Node(3).Start([Quorum, .. arguments]);
+    private NodeProcess Exec(params string[] arguments) => _cluster.Node(3).Start([QuorumCli.Program, .. arguments]);
 }

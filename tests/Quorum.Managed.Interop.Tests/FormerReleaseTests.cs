@@ -16,7 +16,7 @@ public sealed class FormerReleaseTests : CorosyncFixture
         string[] form = Environment.GetEnvironmentVariable("QUORUM_LONG") == "1" ? [] : ["--short"];
         await using NodeProcess comparison = NodeProcess.Start(
             ["python3", Path.Combine(Repository.Root, "tests/compatibility/faults/compare.py"), .. form],
-            [new("MSBUILDDISABLENODEREUSE", "1"), new("UseSharedCompilation", "false")],
+            [new("MSBUILDDISABLENODEREUSE", "1")],
             keepOutput: true);
         CommandResult result = await comparison.WaitAsync(TimeSpan.FromHours(1));
         if (result.ExitCode == NotInHistory)

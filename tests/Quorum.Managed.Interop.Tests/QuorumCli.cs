@@ -7,18 +7,18 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>The quorum command as a process in a node.</summary>
 internal static class QuorumCli
 {
-    public static string Path { get; } = System.IO.Path.Combine(AppContext.BaseDirectory, "quorum.dll");
-
     // QUORUM_TEST_COMMAND names another build of the command, such as the static file for another machine.
-    private static readonly string[] Program =
-        Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? [file] : ["dotnet", Path];
+    private static readonly string? Other =
+        Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? file : null;
+
+    /// <summary>The file that starts the command.</summary>
+    public static string Program { get; } = Other ?? Path.Combine(AppContext.BaseDirectory, "quorum");
 
     /// <summary>A file that a process of the command has mapped.</summary>
-    public static string MappedFile { get; } =
-        Program is [{ } file] ? System.IO.Path.GetFileName(file) : "Quorum.Managed.dll";
+    public static string MappedFile { get; } = Path.GetFileName(Other) ?? "Quorum.Managed.dll";
 
     public static string[] Command(params string[] arguments) =>
-        [.. Program, .. PatientCommand.Arguments(arguments)];
+        [Program, .. PatientCommand.Arguments(arguments)];
 
     public static Task<CommandResult> RunAsync(CorosyncNode node, params string[] arguments) =>
         node.RunAsync(Command(arguments));

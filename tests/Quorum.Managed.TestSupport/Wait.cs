@@ -18,6 +18,9 @@ public static class Wait
     /// <summary>The bound of each wait that names no other: long enough for a loaded machine.</summary>
     public static TimeSpan Bound { get; } = TimeSpan.FromMinutes(2);
 
+    /// <summary>The bound of a wait for a compiler. Beside other tests it gets a small share of the processors.</summary>
+    public static TimeSpan BuildBound { get; } = TimeSpan.FromMinutes(20);
+
     /// <summary>Waits for the end of a task. What the task throws comes out unchanged.</summary>
     public static async Task ForAsync(
         Task task, [CallerArgumentExpression(nameof(task))] string what = "", TimeSpan? bound = null)

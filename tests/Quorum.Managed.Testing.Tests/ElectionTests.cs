@@ -5,6 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>Elections of processes on three simulated nodes.</summary>
+[FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+[Parallelizable(ParallelScope.Children)]
 public sealed class ElectionTests
 {
     private readonly List<Candidate> _candidates = [];

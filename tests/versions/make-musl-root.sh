@@ -13,7 +13,8 @@ cd "$(dirname "$0")/../.."
 command -v musl-gcc >/dev/null || fail "musl-gcc is missing. Debian: apt-get install musl-tools"
 rm -rf "$root"
 mkdir -p "$root"/{lib,q,tmp,proc,dev,sys,etc,run,var}
-# With the libraries of deploy/build.sh.
+# With the libraries of deploy/build.sh. With other settings they would be compiled again, and then its program too.
+export PathMap=$PWD=/_
 flock -o artifacts dotnet publish src/Quorum.Managed.Cli -c Release -r linux-musl-x64 --self-contained \
     -p:PublishReadyToRun=false -p:RunAnalyzers=false -o "$root/q" -v quiet -nologo --artifacts-path artifacts/ahead ||
     fail "the build failed"

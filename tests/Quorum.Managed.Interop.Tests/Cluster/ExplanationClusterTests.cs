@@ -61,6 +61,8 @@ public sealed class ExplanationClusterTests : CorosyncFixture
         {
             Nodes = given.Length,
             Votes = given,
+            // Votes do not depend on the transport, and a node with knet takes twice as long to start.
+            Transport = ClusterTransport.Udpu,
             NetDevice = hasDevice,
             DeviceAlgorithm = quorum.Contains("lms", StringComparison.Ordinal) ? "lms" : "ffsplit",
             Quorum = Join([.. quorum.Split("; ").Where(static line => !line.Contains(Algorithm, StringComparison.Ordinal))]),

@@ -62,6 +62,8 @@ public sealed class QuorumOptionsTests : CorosyncFixture
         {
             Nodes = given.Length,
             Votes = given,
+            // Votes do not depend on the transport, and a node with knet takes twice as long to start.
+            Transport = ClusterTransport.Udpu,
             NetDevice = hasDevice,
             DeviceAlgorithm = quorum.Contains("lms", StringComparison.Ordinal) ? "lms" : "ffsplit",
             Quorum = string.Join(

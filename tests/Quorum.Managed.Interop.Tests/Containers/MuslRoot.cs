@@ -8,8 +8,6 @@ namespace Quorum.Managed.Interop.Tests;
 /// </summary>
 internal static class MuslRoot
 {
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
-
     private static readonly Lazy<Task<string>> Built = new(BuildAsync);
 
     /// <summary>Makes the directory when it is first asked for, and gives its path.</summary>
@@ -28,7 +26,7 @@ internal static class MuslRoot
             [],
             keepOutput: true);
         build.CloseInput();
-        CommandResult result = await build.WaitAsync(BuildLimit);
+        CommandResult result = await build.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         return folder;
     }

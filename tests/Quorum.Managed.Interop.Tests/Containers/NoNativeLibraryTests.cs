@@ -83,7 +83,7 @@ public sealed class NoNativeLibraryTests : CorosyncFixture
             "-o", output, "--no-build", "--no-self-contained",
         ];
         await using NodeProcess process = NodeProcess.Start(publish, [], keepOutput: true);
-        CommandResult result = await process.WaitAsync(TimeSpan.FromMinutes(5));
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
     }
 

@@ -5,8 +5,6 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>The quorum command as one statically linked file, built once for all tests by deploy/build.sh.</summary>
 internal static class StaticFile
 {
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
-
     private static readonly Lazy<Task<string>> Built = new(BuildAsync);
 
     /// <summary>The folder that holds the file <c>quorum</c>, and nothing else.</summary>
@@ -36,7 +34,7 @@ internal static class StaticFile
         await using NodeProcess build = NodeProcess.Start(
             ["bash", Path.Combine(Repository.Root, "deploy", "build.sh"), Folder], [], keepOutput: true);
         build.CloseInput();
-        CommandResult result = await build.WaitAsync(BuildLimit);
+        CommandResult result = await build.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         return Path.Combine(Folder, "quorum");
     }

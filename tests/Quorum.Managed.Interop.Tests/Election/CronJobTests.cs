@@ -12,9 +12,6 @@ public sealed class CronJobTests : DefaultTimingFixture
     private const string TooShort = "too-short";
     private const string Schedule = "0 3 * * * root ";
 
-    private static string Program { get; } = Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND")
-        is { Length: > 0 } file ? file : Quorum;
-
     [OneTimeTearDown]
     public void DeleteMemory()
     {
@@ -28,7 +25,7 @@ public sealed class CronJobTests : DefaultTimingFixture
         string unit = Line("deploy/systemd/quorum-leader@.service", "ExecStart=/usr/local/bin/quorum ")
             .Replace("/usr/local/bin/%i", "sleep infinity", StringComparison.Ordinal)
             .Replace("%i", Name, StringComparison.Ordinal);
-        string[] service = [Program, .. unit.Split(' ')];
+        string[] service = [Quorum, .. unit.Split(' ')];
         await using NodeProcess first = Cluster.Node(1).Start(service);
         await using NodeProcess second = Cluster.Node(2).Start(service);
         await using NodeProcess third = Cluster.Node(3).Start(service);
@@ -44,9 +41,9 @@ public sealed class CronJobTests : DefaultTimingFixture
     public async Task Job_runs_nowhere_if_the_timeouts_are_too_short_for_a_leader()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
-        await using NodeProcess job = cluster.Node(1).Start([Program, "wait", "--leader", TooShort]);
+        await using NodeProcess job = cluster.Node(1).Start([Quorum, "wait", "--leader", TooShort]);
         await using NodeProcess service =
-            cluster.Node(1).Start([Program, "exec", "--restart", "--leader", TooShort, "--", "true"]);
+            cluster.Node(1).Start([Quorum, "exec", "--restart", "--leader", TooShort, "--", "true"]);
         CommandResult refused = await service.WaitAsync(Wait.Bound);
         Assert.That(refused.ExitCode, Is.EqualTo(64), refused.Error);
         Assert.That(refused.Error, Does.Contain("timeouts are too short"));
@@ -62,7 +59,7 @@ public sealed class CronJobTests : DefaultTimingFixture
         string line = Line("docs/exec.md", Schedule + "quorum ");
         Assert.That(line, Does.Contain($"--leader {Name} "));
         // Without the shell in between, nothing is left when the process is killed.
-        string[] words = [Program, .. line.Split(" && ")[0].Split(' ')];
+        string[] words = [Quorum, .. line.Split(" && ")[0].Split(' ')];
         NodeProcess[] jobs = [.. nodes.Select(node => Cluster.Node(node).Start(words))];
         Task<CommandResult>[] ends = [.. jobs.Select(static job => job.WaitAsync(Wait.Bound))];
         try

@@ -9,8 +9,6 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 [SetUpFixture]
 public static class LibquorumFiles
 {
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
-
     /// <summary>The folder with the library and the programs. Every user may read it.</summary>
     public static string Folder { get; } = $"/var/tmp/quorum-libquorum-{Environment.ProcessId}";
 
@@ -30,7 +28,7 @@ public static class LibquorumFiles
     {
         await using NodeProcess process = NodeProcess.Start(command, [], keepOutput: true);
         process.CloseInput();
-        CommandResult result = await process.WaitAsync(BuildLimit);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         return result.Output;
     }
@@ -44,9 +42,10 @@ public static class LibquorumFiles
         Requirement.Check(missing is null ? null : $"{missing} is not installed", Assert.Ignore, Assert.Fail);
 
         await ExpectAsync("mkdir", Folder);
+        // The build that these tests belong to has run the analyzers.
         await (Environment.GetEnvironmentVariable("QUORUM_TEST_LIBQUORUM") is { Length: > 0 } built
             ? ExpectAsync("cp", built, Library)
-            : ExpectAsync("bash", Path.Combine(Repository.Root, "deploy/libquorum.sh"), Folder));
+            : ExpectAsync("env", "RunAnalyzers=false", Path.Combine(Repository.Root, "deploy/libquorum.sh"), Folder));
         await ExpectAsync("gcc", "-O2", "-o", Calls, Source("libquorum_calls.c"), "-lquorum");
         await ExpectAsync("gcc", "-O2", "-o", Guest, Source("libquorum_guest.c"), Library, "-Wl,-rpath," + Folder);
         await ExpectAsync("chmod", "-R", "a+rX", Folder);

@@ -16,7 +16,7 @@ public sealed class PacemakerExecTests
         PacemakerCluster.Require();
         await using PacemakerCluster cluster = await PacemakerCluster.StartAsync(1);
         await using NodeProcess exec = cluster.Script(
-            "exec", "1", Path.Combine(AppContext.BaseDirectory, "quorum"), "exec", "--pacemaker", "--restart",
+            "exec", "1", QuorumCli.Program, "exec", "--pacemaker", "--restart",
             "--", "sh", "-c", Work);
         await NextAsync("start");
 
