@@ -1,3 +1,5 @@
+using Quorum.Managed.TestSupport;
+
 namespace Quorum.Managed.Tests;
 
 /// <summary>Work that must have ended before another node may act.</summary>
@@ -151,7 +153,18 @@ public sealed class StrictRunTests : MonitorFixture
             Throws.InvalidOperationException.With.Message.Contains("Leased"));
     }
 
-    private async Task<QuorumMonitor> StartAsync()
+    // Until it knows the timeouts, the monitor asks every 5 s.
+    [Test]
+    public async Task A_first_notification_that_comes_late_ends_the_long_pause()
+    {
+        await using QuorumMonitor monitor = StartMonitor();
+        TimeSpan pause = TimeSpan.FromSeconds(5);
+        await Wait.UntilAsync(() => Time.IsArmed(pause, pause), "the long pause");
+        Daemon.Say(true, Ring, All);
+        await Wait.UntilAsync(() => Time.IsArmed(TimeSpan.Zero, Step), "the short pause of a lease");
+    }
+
+    private QuorumMonitor StartMonitor()
     {
         Daemon.Timing = LeaseScene.TimingOf(3650, 4380, 869, 685);
         Daemon.Token = new TokenState(1000, 3, 3, 3);
@@ -160,6 +173,12 @@ public sealed class StrictRunTests : MonitorFixture
             Time,
             Daemon.ConnectAsync);
         monitor.Start();
+        return monitor;
+    }
+
+    private async Task<QuorumMonitor> StartAsync()
+    {
+        QuorumMonitor monitor = StartMonitor();
         Daemon.Say(true, Ring, All);
         for (int i = 0; !monitor.Current.IsQuorate; i++)
         {
