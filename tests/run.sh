@@ -345,8 +345,8 @@ else
     make_static
     start run $interop-patient $interop --filter "$(fixtures "${patient[@]}")"
     start run $interop-scenarios $interop --filter "$(fixtures "${scenarios[@]}")"
-    make_gateway
     start run $architecture $architecture --filter "$(others AheadOfTime LinuxPackage Site)"
+    make_gateway
     start run $interop-static $interop --filter "$(fixtures "${static_file[@]}")"
     start unit "${units[1]}"
     start run $interop $interop --filter "$(others "${leases[@]}" "${patient[@]}" "${leaders[@]}" "${votes[@]}" \
@@ -356,6 +356,7 @@ else
     start run $interop-gateways $interop --filter "$(fixtures "${gateways[@]}")"
     start run $interop-libquorum $interop --filter "$(fixtures "${libquorum[@]}")"
     start run $interop-commands $interop --filter "$(fixtures "${commands[@]}")"
+    start unit "${units[2]}"
     start run $architecture-site $architecture --filter "$(fixtures Site)"
     start on_dotnet
     if [[ -n $all ]]; then
@@ -363,7 +364,7 @@ else
     elif [[ ${CI-} == true ]]; then
         start socket "${either[@]}"
     fi
-    for name in "${units[@]:2}"; do start unit "$name"; done
+    for name in "${units[@]:3}"; do start unit "$name"; done
     wait
     # The machine is quiet now.
     run_on_each busy "${busy[@]}"

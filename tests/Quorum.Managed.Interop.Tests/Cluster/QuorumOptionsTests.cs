@@ -107,16 +107,18 @@ public sealed class QuorumOptionsTests : CorosyncFixture
     {
         string[] expected = [];
         string[] found = [];
+        VoteQuorumConnection[] daemons = [.. real.Nodes.Where(node => IsUp(node.Id))
+            .Select(static node => node.Network.Run(static () => VoteQuorumConnection.Connect()))];
+        VoteQuorumConnection[] simulated = [.. simulators.Simulators.Where(simulator => IsUp((int)simulator.Node))
+            .Select(static simulator =>
+                VoteQuorumConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) }))];
         try
         {
             await Wait.UntilAsync(
                 () =>
                 {
-                    expected = [.. real.Nodes.Where(node => IsUp(node.Id)).Select(node =>
-                        Tell(node.Network.Run(static () => VoteQuorumConnection.Connect())))];
-                    found = [.. simulators.Simulators.Where(simulator => IsUp((int)simulator.Node)).Select(simulator =>
-                        Tell(VoteQuorumConnection.Connect(
-                            new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) })))];
+                    expected = [.. daemons.Select(Tell)];
+                    found = [.. simulated.Select(Tell)];
                     return found.SequenceEqual(expected) && (step != "window" || Array.TrueForAll(found, HasShrunk));
                 },
                 step,
@@ -125,6 +127,10 @@ public sealed class QuorumOptionsTests : CorosyncFixture
         catch (TimeoutException)
         {
             Assert.That(found, Is.EqualTo(expected), $"simulated, and real, after: {step}");
+        }
+        finally
+        {
+            Array.ForEach([.. daemons, .. simulated], static connection => connection.Dispose());
         }
 
         bool IsUp(int id) => simulators.Cluster.View((uint)id).IsUp;
@@ -137,11 +143,8 @@ public sealed class QuorumOptionsTests : CorosyncFixture
 
     private static string Tell(VoteQuorumConnection votes)
     {
-        using (votes)
-        {
-            VoteQuorumInfo info = votes.GetInfo()!.Value;
-            return $"node {info.NodeId}: {info.TotalVotes} of {info.ExpectedVotes}, quorum {info.Quorum}, "
-                + $"{info.Flags}, device {info.DeviceVotes}";
-        }
+        VoteQuorumInfo info = votes.GetInfo()!.Value;
+        return $"node {info.NodeId}: {info.TotalVotes} of {info.ExpectedVotes}, quorum {info.Quorum}, "
+            + $"{info.Flags}, device {info.DeviceVotes}";
     }
 }
