@@ -48,7 +48,7 @@ internal sealed class OutputClaims : IDisposable
         }
     }
 
-    // Gateways before version 0.5 take no lock. They show themselves by moving the expiry of a "quorate".
+    // Older gateways take no lock. They show themselves by moving the expiry of a "quorate".
     private static bool IsRenewed(string path)
     {
         DateTime first = Expiry(path);
