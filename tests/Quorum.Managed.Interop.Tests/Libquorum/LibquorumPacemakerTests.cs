@@ -31,9 +31,12 @@ public sealed class LibquorumPacemakerTests
         StringBuilder story = new(await OnFirstAsync(
             "grep -o '/.*libquorum.*' /proc/$(pidof pacemaker-controld)/maps | sort -u"));
         await AddViewAsync(members: 3);
-        await Task.WhenAll(cluster.RunAsync("stop", "2"), cluster.RunAsync("stop", "3"));
+        // A cut without fencing, because Pacemaker can end by itself on a node that comes back within seconds: it takes
+        // the old shutdown or fencing for a new one.
+        await OnFirstAsync("crm_attribute --name stonith-enabled --update false && crm_resource --wait");
+        await cluster.RunAsync("cut", "1", "2 3");
         await AddViewAsync(members: 1);
-        await Task.WhenAll(cluster.RunAsync("start", "2"), cluster.RunAsync("start", "3"));
+        await cluster.RunAsync("heal");
         await AddViewAsync(members: 3);
         return story.ToString();
 
