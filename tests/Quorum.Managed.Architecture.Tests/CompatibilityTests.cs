@@ -18,6 +18,14 @@ public sealed class CompatibilityTests
         new[] { "AspNetCore", "Hosting", "OpenTelemetry", "Testing" }.Select(static name =>
             $"""<PackageReference Include="Quorum.Managed.{name}" Version="{Architecture.Tests.Build.Version}" />"""));
 
+    // The programs take part in two elections, which leave their last fencing token in /dev/shm. A file that is there
+    // already may belong to a real election, and must stay.
+    private readonly string[] _memory =
+    [
+        .. new[] { "old", "billing" }.Select(static name => "/dev/shm/quorum_managed.election." + name)
+            .Where(static path => !File.Exists(path)),
+    ];
+
     // What the build of all projects has said.
     private string _output = "";
 
@@ -30,13 +38,8 @@ public sealed class CompatibilityTests
         where Path.GetFileName(Path.GetDirectoryName(sample)) == "samples"
         select Path.GetRelativePath(Old, sample);
 
-    // The programs take part in two elections, which leave their last fencing token in /dev/shm.
     [OneTimeTearDown]
-    public void DeleteMemory()
-    {
-        File.Delete("/dev/shm/quorum_managed.election.old");
-        File.Delete("/dev/shm/quorum_managed.election.billing");
-    }
+    public void DeleteMemory() => Array.ForEach(_memory, File.Delete);
 
     // Each program twice: with the packages of this build, and with the libraries of its commit. Then the samples. One
     // build for all, because each start of the build takes seconds. It goes on after a project that fails.

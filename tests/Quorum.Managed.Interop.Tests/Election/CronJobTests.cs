@@ -8,9 +8,12 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// </summary>
 public sealed class CronJobTests : DefaultTimingFixture
 {
-    private const string Name = "cron-leader";
-    private const string TooShort = "too-short";
+    private const string NameOfPage = "cron-leader";
     private const string Schedule = "0 3 * * * root ";
+
+    // The nodes share this machine's /dev/shm, where a real election may have the page's name.
+    private static readonly string Name = $"cron-test-{Environment.ProcessId}";
+    private static readonly string TooShort = $"too-short-{Environment.ProcessId}";
 
     [OneTimeTearDown]
     public void DeleteMemory()
@@ -57,7 +60,8 @@ public sealed class CronJobTests : DefaultTimingFixture
     private async Task<int> RunCronAsync(int[] nodes)
     {
         string line = Line("docs/exec.md", Schedule + "quorum ");
-        Assert.That(line, Does.Contain($"--leader {Name} "));
+        Assert.That(line, Does.Contain($"--leader {NameOfPage} "));
+        line = line.Replace(NameOfPage, Name, StringComparison.Ordinal);
         // Without the shell in between, nothing is left when the process is killed.
         string[] words = [Quorum, .. line.Split(" && ")[0].Split(' ')];
         NodeProcess[] jobs = [.. nodes.Select(node => Cluster.Node(node).Start(words))];
