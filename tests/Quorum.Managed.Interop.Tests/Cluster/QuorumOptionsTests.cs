@@ -107,13 +107,15 @@ public sealed class QuorumOptionsTests : CorosyncFixture
     {
         string[] expected = [];
         string[] found = [];
-        VoteQuorumConnection[] daemons = [.. real.Nodes.Where(node => IsUp(node.Id))
-            .Select(static node => node.Network.Run(static () => VoteQuorumConnection.Connect()))];
-        VoteQuorumConnection[] simulated = [.. simulators.Simulators.Where(simulator => IsUp((int)simulator.Node))
-            .Select(static simulator =>
-                VoteQuorumConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) }))];
+        List<VoteQuorumConnection> daemons = [];
+        List<VoteQuorumConnection> simulated = [];
         try
         {
+            daemons.AddRange(real.Nodes.Where(node => IsUp(node.Id))
+                .Select(static node => node.Network.Run(static () => VoteQuorumConnection.Connect())));
+            simulated.AddRange(simulators.Simulators.Where(simulator => IsUp((int)simulator.Node))
+                .Select(static simulator =>
+                    VoteQuorumConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) })));
             await Wait.UntilAsync(
                 () =>
                 {
@@ -124,7 +126,7 @@ public sealed class QuorumOptionsTests : CorosyncFixture
                 step,
                 TimeSpan.FromSeconds(20));
         }
-        catch (TimeoutException)
+        catch (TimeoutException) when (expected.Length > 0)
         {
             Assert.That(found, Is.EqualTo(expected), $"simulated, and real, after: {step}");
         }
