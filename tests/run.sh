@@ -104,7 +104,7 @@ export DOTNET_TieredPGO=0
 # spinning.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_EnableDiagnostics=0 DOTNET_gcServer=0
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-# One compiler serves this build and those of the tests. A new one for each project would take five times as long.
+# One compiler serves this build and those of the tests, because each new one takes seconds to start.
 export UseSharedCompilation=true
 results=$(mktemp -d)
 clean_up() {

@@ -9,6 +9,6 @@ internal sealed record GatewayAnswer(int Code, string Type, string Allow, string
 
     public string? Text(string field) => Json.GetProperty(field).GetString();
 
-    // A record would print Json too, and fail for an answer that is none.
+    // A record's own method would read Json, which throws if the body is not JSON.
     public override string ToString() => $"{Code} {Body}";
 }
