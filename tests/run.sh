@@ -386,8 +386,9 @@ if [[ -n $all ]]; then
     # Pacemaker 3.
     release trixie-pacemaker shm "$(fixtures PacemakerExec PacemakerLeader)"
     # corosync for arm64 under qemu-user: first this machine's command beside it, then the static file for arm64.
-    arm64=$(fixtures Cli ServicesCli Exec ExecStrict)
-    release bookworm-arm64 shm "$arm64"
+    release bookworm-arm64 shm "$(fixtures Cli ServicesCli Exec ExecStrict)"
+    # Not exec: qemu-user refuses PR_SET_CHILD_SUBREAPER, by which exec finds the orphans of its command.
+    arm64=$(fixtures Cli ServicesCli)
     deploy/build.sh artifacts/static-arm64 linux-arm64 >artifacts/tests/static-arm64.log 2>&1
     for transport in shm socket; do
         QUORUM_TEST_COMMAND=$PWD/artifacts/static-arm64/quorum release bookworm-arm64 $transport "$arm64" static
