@@ -11,6 +11,9 @@
 # packages link to its pages and debuggers get the sources there (Source Link); without one, the symbols have the sources.
 # Needs git, unzip and what deploy/pack.sh and deploy/packages.sh need. Publishes nothing, and prints what is left to do.
 #
+# What a release offers is promised. If src/*/PublicAPI.Unshipped.txt have entries, the script moves them to
+# PublicAPI.Shipped.txt and stops, so that you can read the change and commit it. A pre-release promises nothing.
+#
 # The libraries must be built with the packages on record (src/*/packages.lock.json), except those whose version the .NET
 # SDK chooses. QUORUM_UNLOCKED=1 leaves out that check. The SDK must be new enough: deploy/check-runtime.sh.
 set -euo pipefail
@@ -27,6 +30,19 @@ command -v unzip >/dev/null || fail "unzip is missing. Debian: apt-get install u
 grep -qE "^## ${version//./\\.}( |\$)" CHANGELOG.md ||
     fail "CHANGELOG.md has no section '## $version': write it there, or rename '## Unreleased', and commit that"
 deploy/check-runtime.sh || fail "no release is made with this SDK"
+if [[ $version != *-* ]]; then
+    for new in src/*/PublicAPI.Unshipped.txt; do
+        grep -q '^[^#]' "$new" || continue
+        shipped=${new%/*}/PublicAPI.Shipped.txt
+        # An entry that begins with *REMOVED* takes the one that it names off the record.
+        entries=$(awk '/^[^#]/ { if (sub(/^\*REMOVED\*/, "")) delete api[$0]; else api[$0] }
+            END { for (entry in api) print entry }' "$shipped" "$new" | LC_ALL=C sort)
+        printf '#nullable enable\n%s\n' "$entries" >"$shipped"
+        echo '#nullable enable' >"$new"
+    done
+    git diff --quiet ||
+        fail "the new API was moved to PublicAPI.Shipped.txt: read git diff, commit it, and run this again"
+fi
 origin=$PWD commit=$(git rev-parse HEAD)
 url=${QUORUM_REPOSITORY_URL:-$(sed -n 's|.*<QuorumRepositoryUrl[^>]*>\([^<]*\)<.*|\1|p' Directory.Build.props)}
 (($#)) || set -- Quorum.Managed{.Protocol,.Ipc,,.Hosting,.AspNetCore,.OpenTelemetry,.Testing,.Gateway,.Cli,.Native}

@@ -142,6 +142,25 @@ public sealed class ReleaseTests
     }
 
     [Test]
+    public async Task New_api_is_put_on_record_before_anything_is_built()
+    {
+        string source = Path.Combine(_folder, "api");
+        await RunAsync("git", "clone", "--quiet", _source, source);
+        string shipped = Path.Combine(source, "src", Id, "PublicAPI.Shipped.txt");
+        string unshipped = Path.Combine(source, "src", Id, "PublicAPI.Unshipped.txt");
+        await File.WriteAllLinesAsync(shipped, ["#nullable enable", "Gone", "Old"]);
+        await File.WriteAllLinesAsync(unshipped, ["#nullable enable", "New", "*REMOVED*Gone"]);
+        await File.AppendAllTextAsync(Path.Combine(source, "CHANGELOG.md"), "\n## 9.8.7\n");
+        await CommitAsync(source);
+        string target = Path.Combine(_folder, "refused");
+        CommandResult result = await TryAsync("bash", Path.Combine(source, "deploy/release.sh"), "9.8.7", target);
+        Assert.That((result.ExitCode, Directory.Exists(target)), Is.EqualTo((1, false)));
+        Assert.That(result.Error, Does.Contain("moved to PublicAPI.Shipped.txt"));
+        Assert.That(await File.ReadAllLinesAsync(shipped), Is.EqualTo(["#nullable enable", "New", "Old"]));
+        Assert.That(await File.ReadAllLinesAsync(unshipped), Is.EqualTo(["#nullable enable"]));
+    }
+
+    [Test]
     public async Task Other_package_than_the_one_on_record_is_refused()
     {
         string source = Path.Combine(_folder, "stale");
@@ -206,10 +225,12 @@ public sealed class ReleaseTests
         await RunAsync(
             "sed", "-i", "-E", $"/\"{package}\": [{{]/,/[}}]/ s/[0-9]+\\.[0-9]+\\.[0-9]+/1.0.0/",
             Path.Combine(source, "src", Id, "packages.lock.json"));
-        await RunAsync(
-            "git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@example.com",
-            "commit", "--quiet", "--all", "--message", "Release");
+        await CommitAsync(source);
     }
+
+    private static Task<string> CommitAsync(string source) => RunAsync(
+        "git", "-C", source, "-c", "user.name=test", "-c", "user.email=test@example.com",
+        "commit", "--quiet", "--all", "--message", "Release");
 
     // Returns the setting of PATH with which the stand-in is found.
     private async Task<string> StandInAsync(string program, string script)
