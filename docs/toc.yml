@@ -1,3 +1,5 @@
+- name: The connection
+  href: connection.md
 - name: Getting started
   href: getting-started.md
 - name: The monitor

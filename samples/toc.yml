@@ -2,6 +2,12 @@
   href: README.md
 - name: A first question
   href: Quickstart/README.md
+- name: The program of the man page
+  href: Callbacks/README.md
+- name: A partition, without a cluster
+  href: Partition/README.md
+- name: A benchmark harness
+  href: Harness/README.md
 - name: Work only while quorate
   href: Monitor/README.md
 - name: A worker with a lease

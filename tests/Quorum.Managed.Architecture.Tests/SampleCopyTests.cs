@@ -50,7 +50,7 @@ public sealed class SampleCopyTests
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess service = NodeProcess.Start(
-            ["dotnet", Path.Combine(Copies, "Writer/bin/Release/net10.0/Writer.dll")],
+            ["dotnet", ProgramOf("Writer")],
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
         await ReadAsync("Worker running at");
@@ -63,6 +63,33 @@ public sealed class SampleCopyTests
             line => line.Contains(text, StringComparison.Ordinal), Patience);
     }
 
+    // corosync's end ends the program, as a dispatch in C ends.
+    [Test]
+    public async Task Program_of_the_man_page_prints_both_callbacks_with_its_context_until_the_daemon_ends()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", ProgramOf("Callbacks")],
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
+            keepOutput: true);
+        Assert.That(await program.ReadLineAsync(Patience), Is.EqualTo("quorum type: Set"));
+        await ReadRingAsync("members [1 2 3], joined [], left []", quorate: true);
+        simulator.Cluster.Partition([1], [2, 3]);
+        await ReadRingAsync("members [1], joined [], left [2 3]", quorate: false);
+        simulator.Cluster.Kill(1);
+        CommandResult end = await program.WaitAsync(Patience);
+        Assert.That(end.ExitCode, Is.EqualTo(1));
+        Assert.That(end.Error, Does.StartWith("Library: "));
+
+        async Task ReadRingAsync(string lists, bool quorate)
+        {
+            string? nodeList = await program.ReadLineAsync(Patience);
+            Assert.That(nodeList, Does.StartWith("follower: ring 1.").And.EndWith(lists));
+            string ring = nodeList!.Split(',')[0];
+            Assert.That(await program.ReadLineAsync(Patience), Is.EqualTo($"{ring}, quorate {quorate}"));
+        }
+    }
+
     // A lease would take long on a busy machine: the worker and the leader only have to start.
     [TestCase("Leader", "Application started")]
     [TestCase("Monitor", "step 1: this node may act")]
@@ -71,13 +98,31 @@ public sealed class SampleCopyTests
     [TestCase("Worker", "Application started")]
     public async Task Copied_sample_runs(string sample, string line, params string[] arguments)
     {
-        string file = Path.Combine(Copies, sample, "bin/Release/net10.0", sample + ".dll");
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", file, .. arguments],
+            ["dotnet", ProgramOf(sample), .. arguments],
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
         await program.ReadUntilAsync(each => each.Contains(line, StringComparison.Ordinal), Patience);
+    }
+
+    [Test]
+    public async Task Partition_prints_the_loss_of_quorum_and_its_return()
+    {
+        string output = await PackageFeed.RunAsync("dotnet", ProgramOf("Partition"));
+        Assert.That(output, Does.Match(@"(?s)Quorate = True.*Left = \[2 3\].*Quorate = False.*Quorate = True"));
+    }
+
+    // Each case runs once. Its time has no meaning, but a case that fails has none.
+    [Test]
+    public async Task Harness_measures_each_of_its_cases()
+    {
+        string output = await PackageFeed.RunAsync(
+            "dotnet", ProgramOf("Harness"), "--job", "dry", "--artifacts", Path.Combine(Copies, "results"));
+        Assert.That(
+            output.Split('\n').Where(static line => line.StartsWith("| GetQuorate", StringComparison.Ordinal)),
+            Has.Exactly(4).Items.And.All.Match(@"\| +[\d,.]+ \w?s \|"),
+            output);
     }
 
     [Test]
@@ -106,6 +151,9 @@ public sealed class SampleCopyTests
                 .Where(package => versions[package.Key] != package.Value),
             Is.Empty);
     }
+
+    private static string ProgramOf(string sample) =>
+        Path.Combine(Copies, sample, "bin/Release/net10.0", sample + ".dll");
 
     // The template's files get what the page shows. The package takes the place of the reference to a clone.
     private static async Task FollowGuideAsync()

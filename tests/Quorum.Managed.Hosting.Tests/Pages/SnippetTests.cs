@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using System.Threading.Channels;
 using Pages;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
@@ -88,31 +86,6 @@ public sealed partial class SnippetTests
         Assert.That(await GroupPages.GreetAsync(options, end.Token), Is.Not.Empty);
     }
 
-    // corosync's end ends the program, as a dispatch in C ends.
-    [Test]
-    public async Task Snippet_with_a_callback_prints_each_change_until_the_daemon_ends()
-    {
-        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
-        using Lines output = new();
-        TextWriter console = Console.Out;
-        Environment.SetEnvironmentVariable(QuorumEndpoint.EnvironmentVariable, nodes[1].Endpoint);
-        try
-        {
-            Console.SetOut(output);
-            Task program = Task.Run(LibquorumPages.FollowWithACallback);
-            await output.UntilAsync("quorate True, ring 1.");
-            nodes.Cluster.Partition([1], [2, 3]);
-            await output.UntilAsync("quorate False, ring 1.");
-            nodes.Cluster.Kill(1);
-            await Wait.ForAsync(program);
-        }
-        finally
-        {
-            Console.SetOut(console);
-            Environment.SetEnvironmentVariable(QuorumEndpoint.EnvironmentVariable, null);
-        }
-    }
-
     [Test]
     public void Snippets_of_the_messages_write_and_read()
     {
@@ -155,18 +128,6 @@ public sealed partial class SnippetTests
     [GeneratedRegex(@"^<!-- (?<path>[^ #]+)(#(?<name>\w+))? -->\n```csharp\n(?<code>.*?)```$",
         RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Blocks();
-
-    private sealed class Lines : TextWriter
-    {
-        private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-
-        public override Encoding Encoding => Encoding.UTF8;
-
-        public override void WriteLine(string? value) => _lines.Writer.TryWrite(value!);
-
-        public Task<string> UntilAsync(string start) => Wait.ForAsync(
-            _lines.Reader, line => line.StartsWith(start, StringComparison.Ordinal), $"the line '{start}…'");
-    }
 
     // [text](link) and [name]: link, without pictures.
     [GeneratedRegex(@"(?<!!\[[^\]]*)\]\((?<link>[^)]+)\)|^\[[^\]]+\]: (?<link>\S+)$", RegexOptions.Multiline)]

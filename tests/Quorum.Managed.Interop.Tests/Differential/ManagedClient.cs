@@ -6,7 +6,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Interop.Tests.Differential;
 
-/// <summary>A QuorumConnection. It turns exceptions back into cs_error_t: see docs/from-libquorum.md.</summary>
+/// <summary>A QuorumConnection. It turns exceptions back into cs_error_t: see docs/connection.md.</summary>
 internal sealed class ManagedClient(bool assumeModelV1 = false) : IQuorumClient
 {
     private static readonly TimeSpan Limit = Wait.Bound;
