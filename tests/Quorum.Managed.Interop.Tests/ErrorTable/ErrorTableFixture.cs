@@ -21,7 +21,8 @@ public abstract partial class ErrorTableFixture : CorosyncFixture
     /// What the document has: messages, each with its stage, errno and cs_error_t. A message is a heading or a row.
     /// </summary>
     internal static IReadOnlyDictionary<string, string> Table { get; } = Entries()
-        .Matches(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "errors.md")))
+        .Matches(CodesInWords().Replace(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "errors.md")), "$1, $2 $3, $4 $5"))
         .ToDictionary(
             static entry => entry.Groups["message"].Value,
             static entry => entry.Groups["codes"].Value,
@@ -122,4 +123,11 @@ public abstract partial class ErrorTableFixture : CorosyncFixture
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Entries();
+
+    // Below a heading, the codes have labels. A row of the table has the same codes without them.
+    [GeneratedRegex(
+        @"^Stage `(\w+)`, errno `(\w+)` \((\d+)\), error `(\w+)` \((\d+)\)\.$",
+        RegexOptions.Multiline,
+        matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex CodesInWords();
 }
