@@ -44,6 +44,8 @@
   href: glossary.md
 - name: Design
   href: design.md
+- name: How the lease works
+  href: lease.md
 - name: Files to deploy
   href: ../deploy/README.md
 - name: Security

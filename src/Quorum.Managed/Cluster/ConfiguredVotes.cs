@@ -3,7 +3,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// The votes in corosync.conf, and which nodes exclude every other quorate side: docs/design.md, "Exclusive". The
+// The votes in corosync.conf, and which nodes exclude every other quorate side: docs/lease.md. The
 // running votequorum cannot answer that, because its options and operators can change what counts as quorum.
 internal sealed record ConfiguredVotes(
     IReadOnlyDictionary<NodeId, ulong> Nodes, bool HasDevice, ulong DeviceVotes, NodeId? TieBreaker, bool IsTwoNode)
