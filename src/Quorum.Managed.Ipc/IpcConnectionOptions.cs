@@ -45,6 +45,9 @@ public sealed record IpcConnectionOptions
     // Whether connecting tries again while the daemon starts or its backlog is full. If not, it fails with EAGAIN.
     internal bool WaitsForStart { get; init; } = true;
 
+    // Whether parent and child of fork(2) may take turns with the events. It costs a system call for each event.
+    internal bool SharesEvents { get; init; }
+
     internal void Validate()
     {
         if (Addresses is null || Addresses.Count == 0)

@@ -17,6 +17,7 @@ internal sealed unsafe class Client
             ConnectTimeout = Timeout.InfiniteTimeSpan,
             RequestTimeout = Timeout.InfiniteTimeSpan,
             WaitsForStart = false,
+            SharesEvents = true,
             // The smallest rings are the quickest to make. They hold some 240 events, and the daemon keeps the rest.
             MaxMessageSize = WireLimits.MinMaxMessageSize,
             Callbacks = new()

@@ -57,6 +57,9 @@ public record CorosyncConnectionOptions
     // Whether connecting tries again while the daemon starts. libquorum does not.
     internal bool WaitsForStart { get; init; } = true;
 
+    // Whether parent and child of fork(2) may take turns with the events, as with libquorum.
+    internal bool SharesEvents { get; init; }
+
     // The layer that uses the other options checks them.
     internal virtual void Validate()
     {
@@ -79,6 +82,7 @@ public record CorosyncConnectionOptions
         ConnectTimeout = ConnectTimeout,
         MaxMessageSize = MaxMessageSize,
         SharedMemoryDirectory = SharedMemoryDirectory,
+        SharesEvents = SharesEvents,
         WaitsForStart = WaitsForStart,
         WaitStrategy = WaitStrategy,
     };
