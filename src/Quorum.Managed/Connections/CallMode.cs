@@ -44,7 +44,7 @@ internal readonly record struct CallMode(bool IsBlocking, CancellationToken Toke
     {
         if (!IsBlocking)
         {
-            return new(Task.Delay(time, Token));
+            return new(Task.Delay(time, TimeProvider.System, Token));
         }
 
         Thread.Sleep(time);

@@ -262,6 +262,7 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private async Task SpeakAsync(CancellationToken cancellationToken)
     {
+        Task heard = _event.WaitAsync(cancellationToken);
         while (true)
         {
             ElectionMessage? next;
@@ -291,7 +292,9 @@ internal sealed class ElectionMember : IAsyncDisposable
             }
 
             Report(obstacle ?? _lease.Problem);
-            _ = await _event.WaitAsync(obstacle is null ? Tick : SendTimeout, cancellationToken).ConfigureAwait(false);
+            Task tick = Task.Delay(obstacle is null ? Tick : SendTimeout, _time, cancellationToken);
+            await (await Task.WhenAny(tick, heard).ConfigureAwait(false)).ConfigureAwait(false);
+            heard = heard.IsCompleted ? _event.WaitAsync(cancellationToken) : heard;
         }
     }
 
@@ -354,8 +357,9 @@ internal sealed class ElectionMember : IAsyncDisposable
     // A message that has to wait longer is old when it arrives.
     private async Task<bool> TrySendAsync(ElectionMessage message, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(SendTimeout);
+        using CancellationTokenSource late = new(SendTimeout, _time);
+        using CancellationTokenSource limit =
+            CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
             await _group.SendAsync(message.ToBytes(), limit.Token).ConfigureAwait(false);

@@ -69,7 +69,7 @@ internal static class LeaderList
         });
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task running = board.RunAsync(stop.Token);
-        await told.Task.WaitAsync(Patience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(told.Task, Task.Delay(Patience, TimeProvider.System, stop.Token)).ConfigureAwait(false);
         LeaderInfo? leader = board.Leader;
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);

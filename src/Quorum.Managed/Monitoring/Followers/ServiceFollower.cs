@@ -135,8 +135,8 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
     {
         // This limit uses the system's clock, like the limits of requests. The monitor's clock can belong to a test,
         // and then it does not advance by itself.
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(end);
-        limit.CancelAfter(LongestRead);
+        using CancellationTokenSource late = new(LongestRead, TimeProvider.System);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, end);
         return await ReadAsync(service, time.GetUtcNow(), limit.Token).ConfigureAwait(false);
     }
 }
