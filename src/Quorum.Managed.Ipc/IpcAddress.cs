@@ -75,7 +75,7 @@ public sealed record IpcAddress
 
         if (Encoding.UTF8.GetByteCount(value) > PathBytes - 1)
         {
-            throw new ArgumentException($"A socket address has at most {PathBytes - 1} bytes: '{value}'.", parameter);
+            throw new ArgumentException($"The socket address '{value}' exceeds {PathBytes - 1} bytes.", parameter);
         }
     }
 }

@@ -84,7 +84,7 @@ public sealed record IpcConnectionOptions
         if (time != Timeout.InfiniteTimeSpan && (time <= TimeSpan.Zero || time > TimeSpan.FromDays(1)))
         {
             throw new ArgumentOutOfRangeException(
-                name, time, "A time limit is above zero and at most a day, or infinite.");
+                name, time, "A time limit must be above zero and at most a day, or infinite.");
         }
     }
 }

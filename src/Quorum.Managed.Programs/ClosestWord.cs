@@ -1,6 +1,6 @@
 namespace Quorum.Managed.Programs;
 
-// What somebody meant who mistyped a name. Quorum.Managed.Hosting compiles this file too.
+// Finds the word that somebody meant who mistyped a name. Quorum.Managed.Hosting compiles this file too.
 internal static class ClosestWord
 {
     // Null if no word is so near that it was meant. Case and hyphens do not count.

@@ -10,7 +10,7 @@ internal sealed record ClusterLink(ClusterNode Node, CfgLink Link, bool IsTested
 
     public bool IsUp => Link is { IsEnabled: true, IsConnected: true };
 
-    // The own node has no links to itself.
+    // Leaves out the local node, which has no links to itself.
     public static IEnumerable<ClusterLink> Of(ClusterView view) =>
         from node in view.Nodes
         where !node.IsLocal
@@ -18,7 +18,7 @@ internal sealed record ClusterLink(ClusterNode Node, CfgLink Link, bool IsTested
         orderby node.Id.Value, link.Number
         select new ClusterLink(node, link, AreTested(view));
 
-    // Without totem.transport corosync takes knet, if it is one that tells its links at all.
+    // Without totem.transport, every corosync that reports its links uses knet.
     public static bool AreTested(ClusterView view) =>
         view.Transport is null or TestingTransport
         && view.Parts.Any(static part => part is { Kind: ClusterPartKind.Configuration, IsMissing: false });

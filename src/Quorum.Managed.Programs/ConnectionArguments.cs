@@ -74,7 +74,7 @@ internal sealed class ConnectionArguments
             return options;
         }
 
-        // A model that is given is the only one that is asked for.
+        // If the user gives a model, there is no fallback to another one.
         QuorumModel? model = result.GetValue(_model);
         return options with
         {

@@ -10,7 +10,7 @@ internal static class ExitCodes
 
     public const int LinkDown = 1;
 
-    // As grep has it, and corosync-cmapctl.
+    // The same code as grep and corosync-cmapctl use.
     public const int NothingFound = 1;
 
     // The daemon cannot be reached, refuses the client, or does not answer in time.

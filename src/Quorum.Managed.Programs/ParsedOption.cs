@@ -43,7 +43,7 @@ internal static class ParsedOption
             Array.IndexOf(words, text) is var index and >= 0
                 ? choices[index].Value
                 : throw new FormatException($"'{text}' is not {string.Join(" or ", words)}."));
-        // Those of the type are other words.
+        // The default completions are the enum's names, which differ from these words.
         option.CompletionSources.Clear();
         option.CompletionSources.Add(words);
         return option;
@@ -60,7 +60,7 @@ internal static class ParsedOption
             text => Durations.Parse(text) is var time && time >= least && time <= most
                 ? time
                 : throw new FormatException(
-                    $"'{text}' is not from {Durations.Format(least)} to {Durations.Format(most)}."));
+                    $"'{text}' must be between {Durations.Format(least)} and {Durations.Format(most)}."));
 
     public static Option<string?> AbsolutePath(string name, string helpName, string description) => Create<string?>(
         name,

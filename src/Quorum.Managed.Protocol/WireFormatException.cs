@@ -64,7 +64,7 @@ internal static class Throw
 
         if (Encoding.UTF8.GetByteCount(name) >= capacity)
         {
-            BadArgument(parameter, $"A name has at most {capacity - 1} bytes.");
+            BadArgument(parameter, $"A name can have at most {capacity - 1} bytes.");
         }
     }
 

@@ -82,14 +82,14 @@ public sealed record QuorumSimulatorOptions
         if (Transport is not (IpcConnectionType.SharedMemory or IpcConnectionType.Socket))
         {
             throw new ArgumentOutOfRangeException(
-                nameof(Transport), Transport, "The simulator serves SharedMemory and Socket.");
+                nameof(Transport), Transport, "The transport must be SharedMemory or Socket.");
         }
 
         ArgumentOutOfRangeException.ThrowIfNegative(MinimumMaxMessageSize, nameof(MinimumMaxMessageSize));
         if (TokenTimeout < TimeSpan.FromMilliseconds(30) || TokenTimeout > TimeSpan.FromDays(1))
         {
             throw new ArgumentOutOfRangeException(
-                nameof(TokenTimeout), TokenTimeout, "The token's timeout is 30 ms to a day.");
+                nameof(TokenTimeout), TokenTimeout, "The timeout must be between 30 ms and a day.");
         }
 
         ArgumentNullException.ThrowIfNull(TimeProvider, nameof(TimeProvider));

@@ -140,7 +140,7 @@ public sealed record QuorumMonitorOptions
     {
         if (!Enum.IsDefined(Assurance))
         {
-            throw new ArgumentOutOfRangeException(nameof(Assurance), Assurance, "None, Live or Leased.");
+            throw new ArgumentOutOfRangeException(nameof(Assurance), Assurance, "Must be None, Live or Leased.");
         }
 
         ArgumentException.ThrowIfNullOrEmpty(Name);
@@ -157,7 +157,7 @@ public sealed record QuorumMonitorOptions
             EffectiveProbeInterval, MaxStaleness, nameof(ProbeInterval));
         if (LeaseMargin < TimeSpan.Zero || LeaseMargin > TimeSpan.FromMinutes(1))
         {
-            throw new ArgumentOutOfRangeException(nameof(LeaseMargin), LeaseMargin, "From zero to a minute.");
+            throw new ArgumentOutOfRangeException(nameof(LeaseMargin), LeaseMargin, "Must be between 0 and 1 min.");
         }
 
         Check(RecoverySettleTime ?? TimeSpan.Zero, TimeSpan.Zero, nameof(RecoverySettleTime));
@@ -169,7 +169,7 @@ public sealed record QuorumMonitorOptions
     {
         if (value < least || value > TimeSpan.FromHours(1))
         {
-            throw new ArgumentOutOfRangeException(name, value, $"From {least} to one hour.");
+            throw new ArgumentOutOfRangeException(name, value, $"Must be between {least} and one hour.");
         }
     }
 }

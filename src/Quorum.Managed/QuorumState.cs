@@ -130,7 +130,7 @@ internal static class QuorumStateNames
         QuorumUnknownReason.NoQuorumProvider => "corosync has no quorum provider",
         QuorumUnknownReason.LeaseExpired =>
             "corosync says quorate, and no token proves that the other nodes still know this one",
-        QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, and no lease can be had from it",
+        QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, but it cannot give a lease",
         QuorumUnknownReason.AwaitingDevice => "nodes have left, and the quorum device has yet to vote",
         QuorumUnknownReason.NotExclusive =>
             "corosync says quorate, and another side of the cluster can be quorate too",

@@ -45,7 +45,7 @@ public sealed record RunWhileQuorateOptions
 
         if (Strict && Grace == Timeout.InfiniteTimeSpan)
         {
-            throw new ArgumentException($"{nameof(Strict)} needs a {nameof(Grace)} with an end.", nameof(assurance));
+            throw new ArgumentException($"{nameof(Strict)} needs a finite {nameof(Grace)}.", nameof(assurance));
         }
 
         if (Grace != Timeout.InfiniteTimeSpan)
@@ -60,7 +60,7 @@ public sealed record RunWhileQuorateOptions
     {
         if (value < TimeSpan.Zero || value > TimeSpan.FromDays(1))
         {
-            throw new ArgumentOutOfRangeException(name, value, "From zero to a day.");
+            throw new ArgumentOutOfRangeException(name, value, "Must be between zero and a day.");
         }
     }
 }

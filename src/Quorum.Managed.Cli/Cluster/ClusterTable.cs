@@ -6,15 +6,15 @@ using Spectre.Console.Rendering;
 
 namespace Quorum.Managed.Cli;
 
-// What a command shows of the cluster. Doubt: one line on what is not known, null if nothing is. IsWhole: a row that is
-// not there does not exist any more.
+// What a command shows of the cluster. Doubt: one line on what is not known, null if nothing is. IsWhole: the table is
+// complete, so a missing row no longer exists.
 internal sealed record ClusterTable(
     string[] Header, IReadOnlyList<ClusterRow> Rows, string? Doubt, bool IsWhole, int ExitCode = ExitCodes.Done)
 {
     // The frame and the header of the table, the doubt, the last line, and the row of the cursor.
     private const int OtherRows = 7;
 
-    // A line and two blanks.
+    // Each column's frame: a vertical line and two blanks.
     private const int ColumnFrame = 3;
 
     // No number in these tables is longer.
@@ -97,7 +97,7 @@ internal sealed record ClusterTable(
 // only the text has.
 internal sealed record ClusterRow(string Key, string[] Cells, bool IsBad, string? Json)
 {
-    // A row has changed when this has.
+    // A row counts as changed when this text has changed.
     public string Content => Json ?? string.Join('\t', Cells);
 }
 
@@ -114,7 +114,7 @@ internal sealed class ClusterTableCommand(
     // An answer of Pacemaker costs 32 ms of processor time. So --follow does not ask for each table.
     private static readonly TimeSpan PacemakerPause = TimeSpan.FromSeconds(5);
 
-    // Not every change is told by a notification: that of a link is not.
+    // The table is read again after this pause, because corosync sends no notification when a link changes.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private PacemakerReport? _pacemaker;
@@ -148,7 +148,7 @@ internal sealed class ClusterTableCommand(
         return command;
     }
 
-    // One line for all that lacks; null if nothing does.
+    // One line that names every missing part of the view; null if nothing is missing.
     public static string? WhatLacks(ClusterView view)
     {
         ClusterPart[] lacking = [.. view.Parts.Where(static part => part.Error is not null)];
@@ -216,10 +216,10 @@ internal sealed class ClusterTableCommand(
         return widen is null ? table : await widen(table, cancellationToken);
     }
 
-    // It asks the services in two steps.
+    // The reader asks the services in two steps, so each step gets a part of the time limit.
     private ClusterViewReader CreateReader() => new(AnswerLimit.PartOf(options));
 
-    // Null while the last answer will do.
+    // Returns null while Pacemaker's last answer is recent enough.
     private PacemakerQuestion? AskPacemaker(CancellationToken cancellationToken)
     {
         if (!usesPacemaker || (_askedPacemaker is { } last && Stopwatch.GetElapsedTime(last) < PacemakerPause))
@@ -241,7 +241,7 @@ internal sealed class ClusterTableCommand(
             cancellationToken))
         : report;
 
-    // When no service answered, the failure is that of the whole.
+    // If no service answered, the whole command fails.
     private Task<ClusterTable> ReadAsync(ClusterViewReader reader, CancellationToken cancellationToken) =>
         AnswerLimit.AskAsync(
             options,

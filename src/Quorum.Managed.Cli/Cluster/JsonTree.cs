@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Quorum.Managed.Cli;
 
 // A JSON value that another program has sent. It stands in for JsonDocument, which would bring OpenSSL into the static
-// file. A missing field, or a value of another type, is a JsonException.
+// binary. A missing field, or a value of another type, is a JsonException.
 internal readonly struct JsonTree(object? value)
 {
     public bool IsNull => value is null;

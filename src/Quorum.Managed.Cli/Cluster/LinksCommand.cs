@@ -82,7 +82,7 @@ internal static class LinksCommand
         return new ClusterRow($"{cells[0]} {cells[2]}", cells, !known.IsUp, json);
     }
 
-    // Why "all links are up" would be more than is known. Null if it is known.
+    // Why it is not certain that all links are up. Null if it is certain.
     private static string? Doubt(ClusterView view)
     {
         ClusterPart? missing = view.Parts

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Quorum.Managed.Cli;
 
 // Asks the gateway of another node for its /status. This is written by hand, because HttpClient would add megabytes to
-// the static file, and needs OpenSSL and the names of hosts. A request in HTTP/1.0 is answered in one piece, and then
+// the static binary, and needs OpenSSL and the names of hosts. A request in HTTP/1.0 is answered in one piece, and then
 // the connection is closed. No proxy is used, and no redirection is followed.
 internal static class LinksQuestion
 {

@@ -132,7 +132,7 @@ internal sealed record LinksReport(
     private static uint Whole(JsonTree value) =>
         value.Number is >= 0 and <= uint.MaxValue and var number && double.IsInteger(number)
             ? (uint)number
-            : throw new JsonException("Ids and link numbers are whole numbers.");
+            : throw new JsonException("Ids and link numbers must be whole numbers.");
 
     // A transport that does not test its links calls them up until the node is lost.
     private static ReportedLink Link(ClusterNode to, int number, bool isUp, bool isTested) =>

@@ -10,7 +10,7 @@ internal sealed class MapCommand(
 {
     private const int LongestPrefix = 255;
 
-    // Any key does: that it does not exist is an answer too.
+    // Any key will do, because "no such key" also shows that the daemon answers.
     private const string ProbedKey = "totem.version";
 
     public static Command Create(CommandHost host)
@@ -103,7 +103,7 @@ internal sealed class MapCommand(
                         : null;
                     if (statistic is null)
                     {
-                        // First the tracker, then the values: no change is lost in between.
+                        // Add the tracker before reading the values, so that no change is lost in between.
                         await opened.TrackAddAsync(prefix, cancellationToken: limit.Token);
                     }
 
@@ -133,7 +133,7 @@ internal sealed class MapCommand(
         }
     }
 
-    // All of it before any is shown: a part would look like the whole.
+    // Reads all keys before any is shown, because a partial list would look complete.
     private async ValueTask<List<string>> ListAsync(CmapConnection connection, CancellationToken limit)
     {
         connection.AllowUnsafeListing = allowUnsafe;

@@ -58,7 +58,7 @@ internal static class MapLine
         }
     }
 
-    // printf's %f is what corosync-cmapctl has.
+    // Floating-point values have six decimals, as in corosync-cmapctl.
     private static string Text(string key, CmapValue value)
     {
         string text = value.Type is CmapValueType.F32 or CmapValueType.F64 && value.TryGetDouble(out double number)

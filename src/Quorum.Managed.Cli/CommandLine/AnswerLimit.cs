@@ -6,7 +6,7 @@ namespace Quorum.Managed.Cli;
 // One time limit for all that a command asks of a daemon that may not answer.
 internal sealed class AnswerLimit
 {
-    // Two such parts are over before the whole is, also on a busy machine.
+    // The share of the limit that one step gets. Two steps then end before the limit, even on a busy machine.
     private const double Part = 0.4;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);

@@ -21,7 +21,7 @@ internal sealed record CommandHost
 
     private readonly Lock _writing = new();
 
-    // Whose reader did not read the last time. Nobody waits for it again: a simulation would fall behind its script.
+    // The descriptor whose reader did not read last time. Waiting for it again would delay a simulation's script.
     private int? _unread;
 
     public CommandHost(TextWriter output, TextWriter error)
@@ -72,7 +72,7 @@ internal sealed record CommandHost
         TerminalSize = SizeOfTerminal,
     };
 
-    // Never blocks for long and never fails: what cannot be said changes no exit code.
+    // Never blocks for long and never fails: a message that cannot be written must not change the exit code.
     public void WriteError(string message) =>
         _ = Write(Error, ErrorDescriptor, $"quorum: {OneLine(message)}\n", Patience);
 
@@ -86,7 +86,7 @@ internal sealed record CommandHost
     }
 
     // Writes the output of a command, and returns its exit code. A reader may take its time: less(1) reads on when its
-    // user does. Where the output is lost the exit code is no success, which a script could take for an answer.
+    // user does. If the output is lost, the exit code is a failure, or a script would take no output for an answer.
     public int Write(Action<TextWriter> write, int exitCode) =>
         Outcome(TryWrite(write, NoLimit), exitCode, isAnswer: true);
 

@@ -50,7 +50,7 @@ internal sealed class DescriptorStream(int descriptor, FileAccess access, TimeSp
             }
             else if (count == -Errno.EAGAIN)
             {
-                // Poll can call it writable all the same. Only the time ends that.
+                // poll can keep reporting the descriptor as writable, so only the time limit ends this loop.
                 if (patience is { } time && Stopwatch.GetElapsedTime(start) >= time)
                 {
                     throw Unread(time);
@@ -104,7 +104,7 @@ internal sealed class DescriptorStream(int descriptor, FileAccess access, TimeSp
     private static IOException Failure(int error) => new(Marshal.GetPInvokeErrorMessage(error), error);
 }
 
-// What descriptors 0 to 2 and their terminal are asked. A result below zero is a negative error number.
+// The system calls on descriptors 0 to 2 and their terminal. A result below zero is a negative error number.
 internal static unsafe class DescriptorCalls
 {
     // The kernel takes this many bytes into a pipe as a whole, without blocking if the pipe is writable.

@@ -34,7 +34,7 @@ internal static class QuorumCommand
         ("demo", DemoCommand.Create),
     ];
 
-    // The outermost frame. It uses little, so that it can report also that something cannot be loaded.
+    // The outermost method. It uses few types, so that it can even report that an assembly cannot be loaded.
     public static async Task<int> InvokeAsync(
         IReadOnlyList<string> args, CommandHost host, CancellationToken cancellationToken)
     {
@@ -111,7 +111,7 @@ internal static class QuorumCommand
 
         if (args is [['[', ..] directive, ..])
         {
-            // System.CommandLine skips it.
+            // System.CommandLine would silently skip such an argument.
             return Usage(host, $"Unrecognized command or argument '{directive}'.", Name);
         }
 
@@ -174,7 +174,7 @@ internal static class QuorumCommand
             if (!named || string.Equals(name, args[0], StringComparison.Ordinal))
             {
                 Command command = create(host);
-                // The list of all commands would be hard to read with them.
+                // The list of all commands leaves the exit codes out, because they would make it hard to read.
                 if ((named || args.Count == 0) && ExitCodesOf(name) is { } codes)
                 {
                     command.Description += " " + codes;

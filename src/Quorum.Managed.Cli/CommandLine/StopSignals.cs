@@ -61,7 +61,7 @@ internal sealed class StopSignals
         }
     }
 
-    // For a command that only shows things: it ends also when nobody can see them any more, while nothing happens too.
+    // For a command that only shows things. It also ends when its reader has gone, even if it has nothing to write.
     public static Task<int> ShowAsync(
         CommandHost host, Func<StopSignals, Task<int>> command, CancellationToken cancellationToken) => RunAsync(
         signals =>

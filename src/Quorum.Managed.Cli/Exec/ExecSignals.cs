@@ -36,16 +36,16 @@ internal sealed class ExecSignals(ulong ignored, GuardHandle guard)
                 or SignalNumber.Abort when !hasCommand:
                 return SignalEffect.End;
             case var _ when !hasCommand:
-                // The process that waits to become the command must not get it.
+                // The process that waits to become the command must not get the signal.
                 return SignalEffect.None;
             default:
-                // The terminal means the whole job. A sender that names exec means the command.
+                // A signal from the terminal is for the whole job. One that was sent to exec is for the command.
                 guard.Send(GuardMessage.PassOn(signal, byKernel ? Reach.Job : Reach.FirstProcess));
                 return SignalEffect.None;
         }
     }
 
-    // Whether a process may not have got SIGTERM yet. Without quorum it is due then, once.
+    // Whether a process may not have got SIGTERM yet. If so, a loss of quorum must send it, once.
     public bool TakePartialStop()
     {
         bool isPartial = _isPartialStop;
@@ -58,7 +58,7 @@ internal sealed class ExecSignals(ulong ignored, GuardHandle guard)
     {
         _isPartialStop = reach != Reach.Everyone || signal == SignalNumber.Interrupt;
         _last = signal;
-        // Before the command gets it. On a busy machine the next signal can follow the effect at once, and it counts.
+        // Read the time before the command gets the signal, or the next signal could pass for a duplicate.
         _lastAt = Libc.Now;
         guard.Stop(signal, reach);
         _interrupts = signal == SignalNumber.Interrupt ? 1 : 0;

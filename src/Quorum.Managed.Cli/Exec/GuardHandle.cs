@@ -79,7 +79,7 @@ internal sealed unsafe class GuardHandle
         Send(GuardMessage.Stop(signal, reach));
     }
 
-    // The command may not run any more. Is told again and again while the command is being stopped.
+    // The command may not run any more. Called repeatedly while the command is being stopped.
     public void Lose()
     {
         if (!_isEnding)
@@ -203,7 +203,7 @@ internal sealed unsafe class GuardHandle
         Send(GuardMessage.Prepare());
     }
 
-    // There is no such process, although it takes milliseconds to prepare one.
+    // Whether the guard has failed to prepare a process in time. That normally takes milliseconds.
     public bool IsSilent(Moment now) => !IsReady && now - _preparedAt > PrepareTime;
 
     private void BeginEnding(TimeSpan grace, bool hasAnswered)

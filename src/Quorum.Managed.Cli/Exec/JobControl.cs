@@ -116,7 +116,7 @@ internal sealed unsafe class ForegroundTerminal
     public static bool IsTaken(int descriptor) =>
         Libc.Tcgetpgrp(descriptor) is var holder and >= 0 && holder != Libc.Getpgrp();
 
-    // Gives the terminal to a group if exec's own group has it. False if it has not.
+    // Gives the terminal to a group. Returns false if exec's own group does not have the terminal.
     public bool Give(int group)
     {
         int holder = _terminal < 0 ? -1 : Libc.Tcgetpgrp(_terminal);

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Quorum.Managed.Cli;
 
 // The command may run while this process is the leader. exec holds the term until no process of the command is left.
-// Only then may others lead. grace: of the command line; null has the election's default.
+// Only then may others lead. grace: from the command line; null means the election's default.
 internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace, TimeSpan maxStaleness) : Permission
 {
     private readonly CancellationTokenSource _stop = new();
@@ -81,7 +81,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         }
     }
 
-    // A term that has less left than ever before a renewal runs out: the command would get SIGTERM at once.
+    // If less time is left than the usual minimum, the term is running out: the command would get SIGTERM at once.
     public override bool CanStart(TimeSpan held) => _end is not { } end || end - Libc.Now >= _term?.LeastLeft;
 
     // The election's own message would name the grace that it was given, which includes KillTime.
@@ -110,7 +110,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     public override WaitingReason? Waiting() =>
         new((FailureCodes.Of(Error), election.Leader?.NodeId), ToString());
 
-    // Of a term that has just been lost the election may tell its old leader, which is this node.
+    // Just after a term was lost, the election may still name this node as the leader.
     public override string ToString() => _next?.Exception?.InnerException?.Message
         ?? (_term is not null && election.Leader is { IsThisNode: true }
             ? "this node leads no more"

@@ -48,9 +48,9 @@ internal sealed class PacemakerPermission(
         PacemakerOrder order = pacemaker.Latest;
         if (order.IsInMaintenance != _order.IsInMaintenance)
         {
-            // Who is about to stop corosync should know that exec has noticed.
+            // An administrator who is about to stop corosync should know that exec has noticed.
             notify(order.IsInMaintenance
-                ? "Pacemaker is in maintenance mode: a command that runs goes on, also without quorum"
+                ? "Pacemaker is in maintenance mode: a running command continues, even without quorum"
                 : "Pacemaker's maintenance mode is over");
         }
 
@@ -67,7 +67,7 @@ internal sealed class PacemakerPermission(
 
         if (IsSpared && !quorum.IsHeld)
         {
-            // A quorum that was lost meanwhile and has come back is the command's again.
+            // If quorum was lost meanwhile and has come back, the command continues under the new quorum.
             quorum.Begin();
         }
     }

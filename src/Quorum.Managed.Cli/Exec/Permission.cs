@@ -6,51 +6,51 @@ namespace Quorum.Managed.Cli;
 // at each tick, so that a tick judges one moment.
 internal abstract class Permission : IDisposable
 {
-    // What SIGKILL and the death of the last process may take at the end of a period that has an end.
+    // The time reserved before a lease or a term ends, for SIGKILL to take effect.
     protected static readonly TimeSpan KillTime = TimeSpan.FromMilliseconds(100);
 
     // What the command needs, in messages: quorum.
     public abstract string Subject { get; }
 
-    // What this node is with it, and without it: quorate, not quorate.
+    // What messages call this node with the permission, and without it: quorate, not quorate.
     public abstract string Granted { get; }
 
     public abstract string Missing { get; }
 
-    // Whether it is there, and was without a break since Begin. One that was lost and came back is another one.
+    // Whether the permission has been held without a break since Begin. If it was lost and came back, this is false.
     public abstract bool IsHeld { get; }
 
-    // Whether a command that runs may go on. That can be so where none may start.
+    // Whether a running command may continue. That can be true even when no command may start.
     public virtual bool MayGoOn => IsHeld;
 
-    // Whether it is certainly not there. Otherwise that may be unknown.
+    // Whether the permission is certainly missing, and not just unknown.
     public abstract bool IsDenied { get; }
 
     // When the last yes was asked for.
     public abstract Moment ConfirmedAt { get; }
 
-    // For a command that runs.
+    // Until when a running command may run.
     public abstract RunTime RunTime { get; }
 
     // The command's fencing token, zero if there is none.
     public abstract ulong Token { get; }
 
-    // The exit code when it did not come in time.
+    // The exit code if the permission did not come within --timeout.
     public abstract int MissingCode { get; }
 
-    // A descriptor by whose end others learn that they may act. Null if nobody waits for that.
+    // Other nodes may act once this descriptor is closed. Null if nobody waits for that.
     public virtual SafeHandle? Presence => null;
 
-    // Why exec must not stand still now, as after Ctrl-Z, or null.
+    // Why exec must not be suspended now, for example by Ctrl-Z. Null if it may be.
     public virtual string? WhyNotSuspend => null;
 
-    // Begins to ask. changed is called by any thread, when the answer may be another one.
+    // Begins to ask. Any thread may call changed, whenever the answer may have changed.
     public abstract void Start(Action changed);
 
-    // Takes the present state, which the other members tell.
+    // Reads the present state. The other members of this class report that state until the next call.
     public abstract void Read(Moment now);
 
-    // A command may start, or go on, with the one that there is now.
+    // Called when a command starts or continues under the present permission.
     public abstract void Begin();
 
     // Whether a command can start now, when the permission has been held for this time.
@@ -85,7 +85,7 @@ internal abstract class Permission : IDisposable
                 : "Raise totem.consensus.");
     }
 
-    // Why it is not there, for the notice of who waits.
+    // Why the permission is missing, for the message that exec prints while it waits.
     public abstract WaitingReason? Waiting();
 
     // The state, for messages.

@@ -16,7 +16,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
 
     public override string Missing => "not quorate";
 
-    // The period is read after the snapshot: a loss in between counts.
+    // The period is read after the snapshot, so that a loss between the two reads is noticed.
     public override bool IsHeld => _snapshot.IsQuorate && _period is { Lasts: true };
 
     public override bool IsDenied => _snapshot.State == QuorumState.Inquorate;
@@ -67,6 +67,6 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
 
     public override void Dispose() => monitor.Dispose();
 
-    // A lease that has less left than ever before a renewal runs out: the command would get SIGTERM at once.
+    // If less time is left than the usual minimum, the lease is running out: the command would get SIGTERM at once.
     private bool HasTime => !options.Strict || LeaseEnd - Libc.Now >= _period?.LeastLeft;
 }

@@ -48,7 +48,7 @@ internal static unsafe class SelfStart
         // A command of exec may write to a closed descriptor, and nothing comes of it. An answer must not seem written.
         if (!Fill(missing, isExec ? ReadWrite : ReadOnly) && !isExec)
         {
-            // The next start would find the same.
+            // Another start would find the same descriptors missing.
             return;
         }
 
@@ -116,7 +116,7 @@ internal sealed record StartState(ulong Ignored, ulong Blocked, ulong OpenFiles)
     public static StartState? FromEnvironment() =>
         Environment.GetEnvironmentVariable(Variable) is { } text ? Parse(text) : null;
 
-    // Null if the text is none of ours.
+    // Null if exec has not written this text.
     public static StartState? Parse(string text)
     {
         string[] parts = text[(text.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(':');

@@ -99,7 +99,7 @@ internal static unsafe partial class ForkAndExec
                 _ = Write(plan->GroupDescriptor, &zero, 1);
             }
 
-            // It is ready, and waits. The end of the descriptor means that there will be no word.
+            // The child is ready, and waits. If the descriptor is closed, the command will never be started.
             _ = Write(plan->ParentSocket, &zero, 1);
             do
             {
@@ -141,7 +141,7 @@ internal static unsafe partial class ForkAndExec
             _ = Write(plan->ParentSocket, &error, sizeof(int));
         }
 
-        // An exit would run what the parent's libraries have registered for theirs.
+        // Calling exit would run the exit handlers of the parent's libraries.
         while (true)
         {
             _ = Kill(Getpid(), KillSignal);

@@ -35,7 +35,7 @@ internal static unsafe partial class Libc
     private const int SetWords = 16;
     private const int ActionWords = 32;
 
-    // The monitor's clock, CLOCK_BOOTTIME. Where it cannot be read, all time is over: a command is stopped then.
+    // The monitor's clock, CLOCK_BOOTTIME. If it cannot be read, every deadline has passed, and the command is stopped.
     public static Moment Now
     {
         get

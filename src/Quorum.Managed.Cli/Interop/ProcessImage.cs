@@ -43,7 +43,7 @@ internal sealed class ProcessImage
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // There is no /proc. What .NET knows has to do.
+            // There is no /proc, so use the strings that .NET has.
         }
 
         return FromRuntime(arguments);

@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Cli;
 
-// wait --leader: returns when a process on this node leads, or Pacemaker chooses this node. It only looks on. The node
-// must be quorate, too: one that is cut off hears of no other leader.
+// wait --leader: returns when a process on this node leads, or Pacemaker chooses this node. It is not a candidate. The
+// node must be quorate, too: one that is cut off hears of no other leader.
 internal static class LeaderWait
 {
     public static async Task<int> RunAsync(

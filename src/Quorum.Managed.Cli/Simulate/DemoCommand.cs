@@ -77,7 +77,7 @@ internal sealed class Demo(CommandHost host, QuorumSimulator simulator, double s
     private void WriteRecap(TextWriter writer)
     {
         writer.WriteLine("What node 1 saw");
-        // The last text is the end, about which there is nothing to say.
+        // The last text only announces the end, so it is left out.
         TextTable.Write(writer, [.. _recap.SkipLast(1)]);
         writer.WriteLine();
         writer.WriteLine("No corosync was needed, and nothing is left behind. Next:");

@@ -126,7 +126,7 @@ internal sealed class SimulateArguments
         }
     }
 
-    // The demo has it too.
+    // The demo has this option too.
     public static Option<double> Speed(string description)
     {
         Option<double> option = ParsedOption.Create("--speed", "N", description, static text =>
@@ -185,7 +185,7 @@ internal sealed class SimulateArguments
         IReadOnlyList<IpcAddress> addresses = QuorumEndpoint.Parse(text).Addresses;
         return addresses.Count == 1
             ? addresses[0]
-            : throw new FormatException("a simulator listens at one address: abstract:NAME or unix:/PATH.");
+            : throw new FormatException("a simulator must listen at one address: abstract:NAME or unix:/PATH.");
     }
 
     private static SimulatedQuorum ParseQuorum(string text)

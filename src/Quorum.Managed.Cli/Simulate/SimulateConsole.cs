@@ -133,7 +133,7 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
         }
     });
 
-    // The simulation goes on without a reader that does not read, and ends when its reader has left.
+    // The simulation does not wait for a reader that does not read. It ends when its reader has gone.
     private void Write(Action<TextWriter> write)
     {
         if (host.TryWrite(write, CommandHost.Patience) is { } lost && CommandHost.IsBrokenPipe(lost))

@@ -22,18 +22,18 @@ internal sealed record StatusReport
     // What the answer rests on besides the daemon's word: the word for a QuorumBasis.
     public string? Basis { get; init; }
 
-    // Of other services. It has no part in the answer.
+    // What corosync's other services reported. It does not affect the answer about quorum.
     public StatusDetails Details { get; init; } = new();
 
     // Null without the question check --without.
     public WithoutAnswer? Without { get; init; }
 
-    // It changes no answer but that of check --without.
+    // Pacemaker's report affects only the answer of check --without.
     public PacemakerReport Pacemaker { get; init; } = new();
 
     public IReadOnlyList<ClusterProblem> Problems => ClusterProblems.Of(Details.View, Pacemaker.View);
 
-    // Null unless no other side of the cluster can have the same.
+    // Null if another side of the cluster could have the same fencing token.
     public ulong? FencingToken =>
         State == QuorumState.Quorate && Details.Explanation is { IsExclusive: true } ? RingSequence : null;
 

@@ -6,7 +6,7 @@ namespace Quorum.Managed.Cli;
 // A status report as text.
 internal static class StatusText
 {
-    // An older standstill explains nothing of today.
+    // A stall that is older than this explains nothing about the present state.
     private static readonly TimeSpan StallNews = TimeSpan.FromDays(1);
 
     // Without quorum, thousands of services can be stopped.
@@ -24,7 +24,7 @@ internal static class StatusText
         });
         if (report.RingId is null && report.RingSequence is { } sequence)
         {
-            Line(writer, "ring", $"sequence {sequence} (corosync does not tell its node with model v0)");
+            Line(writer, "ring", $"sequence {sequence} (model v0 does not report the ring's node)");
         }
         else
         {
@@ -83,7 +83,7 @@ internal static class StatusText
         }
     }
 
-    // What it means, and what may lie behind it.
+    // The sentences below the table: what the state means, and its possible causes.
     private static IEnumerable<string> Sentences(StatusReport report)
     {
         StatusDetails details = report.Details;
@@ -129,7 +129,7 @@ internal static class StatusText
                 + $"was suspended, frozen or overloaded.");
         }
 
-        // A link begins as one that is down, and that counts as once.
+        // corosync counts a link as down once when it starts.
         foreach (LinkStatistics link in details.Links.Where(static link => link.DownCount > 1))
         {
             string? name = details.View.Nodes.FirstOrDefault(node => node.Id == link.Node)?.Name;

@@ -30,10 +30,10 @@ internal sealed class WaitingNotice(string awaited, Action<string> report)
     }
 }
 
-// Codes: what makes it another reason. Its text can change all the time, and some reasons have the same.
+// Reasons are compared by Codes, because the text can change all the time, and some reasons share a text.
 internal sealed record WaitingReason(object Codes, string Text)
 {
-    // The members too: each node that comes brings quorum nearer. Null if the node is quorate.
+    // The members count too, because each node that joins brings quorum nearer. Null if the node is quorate.
     public static WaitingReason? Of(QuorumSnapshot snapshot) => TextOf(snapshot) is { } text
         ? new((StateReason.Of(snapshot), snapshot.State == QuorumState.Unknown ? default : snapshot.Members), text)
         : null;

@@ -16,7 +16,7 @@ internal sealed class TerminalScreen(CommandHost host, Func<int, int, IRenderabl
 
     private bool _entered;
 
-    // Does not wait long for a terminal that takes no output. What the next event writes gets the error again.
+    // Does not wait long for a terminal that takes no output. The next event's write reports the error.
     public void Leave()
     {
         if (_entered)
@@ -83,7 +83,7 @@ internal static class TerminalText
 
         public void SetEncoding(Encoding encoding)
         {
-            // The writer has one.
+            // The writer already has an encoding.
         }
     }
 }

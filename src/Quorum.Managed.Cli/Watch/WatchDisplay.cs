@@ -42,7 +42,7 @@ internal sealed class WatchDisplay : IDisposable
     public void Dispose() => _screen?.Dispose();
 }
 
-// An event as one line. Null for what has none: one for each failed attempt to connect would bury the others.
+// An event as one line. Null for a failed attempt to connect, because those lines would bury the others.
 internal static class WatchLine
 {
     public static string? TextOf(WatchEvent happened)

@@ -85,7 +85,7 @@ internal static class WatchView
         return FittedText.Nodes(model.Members, width);
     }
 
-    // Those of another ring belong to other members. Model V0 tells the sequence number of the ring alone.
+    // The votes of another ring belong to other members. Model V0 tells the sequence number of the ring alone.
     private static string Votes(WatchModel model) => model.Votes switch
     {
         { Votes: { } votes, Ring: { } ring }

@@ -74,7 +74,7 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    // What cannot be written ends the watch, whichever thread meets it first: an output is of no use after that.
+    // A failed write ends the watch, on whichever thread it happens, because the output is useless after that.
     private void Show(WatchEvent happened)
     {
         lock (_showing)

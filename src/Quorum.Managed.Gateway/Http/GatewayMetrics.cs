@@ -153,8 +153,8 @@ internal sealed class GatewayMetrics(
             .WithLabels(view.ClusterName ?? "", view.Transport ?? "").Set(1);
     }
 
-    // A ring of the older name is a link number: it is healthy while each link of that number to a member is up. As in
-    // ha_cluster_exporter a node that is gone is no fault of a ring: an alert would fire at each planned stop.
+    // "Ring" is the older name for a link number here: it is healthy while each link of that number to a member is up.
+    // As in ha_cluster_exporter a node that is gone is no fault of a ring: an alert would fire at each planned stop.
     private void FillLinks(MetricFactory factory, PolledCluster cluster)
     {
         ClusterLink[] links = [.. ClusterLink.Of(cluster.View)];

@@ -277,7 +277,7 @@ public readonly record struct NodeStatusResponse(CorosyncError Error, CfgNodeSta
     {
         if (link.Number is < 0 or >= CfgLayout.NodeStatus.LinkCount)
         {
-            Throw.BadArgument(nameof(link), "A link has a number from 0 to 7.");
+            Throw.BadArgument(nameof(link), "A link's number must be between 0 and 7.");
         }
 
         int at = At(link.Number);
@@ -364,7 +364,7 @@ public readonly record struct RingStatusResponse(
         int count = Links?.Count ?? 0;
         if (count > CfgLayout.RingStatus.MostLinks)
         {
-            Throw.BadArgument(nameof(Links), "There are at most 16 links.");
+            Throw.BadArgument(nameof(Links), "There can be at most 16 links.");
         }
 
         WireWriter writer = WireWriter.ForResponse(destination, RingStatusRequest.ResponseId, Size, Error);

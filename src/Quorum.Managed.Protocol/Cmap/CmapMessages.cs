@@ -451,13 +451,13 @@ public readonly record struct CmapTrackAddRequest : IWireRequest<CmapHandleRespo
         Prefix = CmapKeys.CheckedPrefix(prefix, nameof(prefix));
         if (changes is <= CmapChanges.None or > CmapChanges.All)
         {
-            throw new ArgumentOutOfRangeException(nameof(changes), changes, "Deleted, Modified, Added, or several.");
+            throw new ArgumentOutOfRangeException(nameof(changes), changes, "Combine Deleted, Modified and Added.");
         }
 
         if (map != CmapMap.Configuration && changes != (CmapChanges.Added | CmapChanges.Deleted))
         {
             throw new ArgumentException(
-                "In the statistics map additions and deletions are told, both together, and no modifications.",
+                "A prefix of the statistics map must be tracked for both Added and Deleted, and not for Modified.",
                 nameof(changes));
         }
 

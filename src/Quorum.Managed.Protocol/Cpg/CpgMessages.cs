@@ -595,7 +595,7 @@ internal static class CpgGroups
         ArgumentException.ThrowIfNullOrEmpty(group, parameter);
         if (Encoding.UTF8.GetByteCount(group) > CpgLayout.Group.Capacity || !IsName(Encoding.UTF8.GetBytes(group)))
         {
-            Throw.BadArgument(parameter, "A group's name has 1 to 127 bytes, and a NUL only behind them.");
+            Throw.BadArgument(parameter, "A group's name must have 1 to 127 bytes, and a NUL only at its end.");
         }
 
         return group;
@@ -606,7 +606,7 @@ internal static class CpgGroups
     {
         if (group.Length > CpgLayout.Group.Capacity)
         {
-            Throw.BadArgument(nameof(group), "A group's name has at most 128 bytes.");
+            Throw.BadArgument(nameof(group), "A group's name can have at most 128 bytes.");
         }
 
         return group;

@@ -23,14 +23,14 @@ internal sealed class ClusterMembership
             if (node.Id.Value == 0 || node.Votes < 0 || !_nodes.TryAdd(node.Id, new NodeState(node)))
             {
                 throw new ArgumentException(
-                    $"Node {node.Id} with {node.Votes} votes: numbers differ and are above 0, votes are not negative.",
+                    $"Node {node.Id}: node ids must be unique and above 0, and votes must not be negative.",
                     nameof(nodes));
             }
         }
 
         if (_nodes.Count is 0 or > WireLimits.MaxNodes)
         {
-            throw new ArgumentException($"A cluster has 1 to {WireLimits.MaxNodes} nodes.", nameof(nodes));
+            throw new ArgumentException($"A cluster must have 1 to {WireLimits.MaxNodes} nodes.", nameof(nodes));
         }
 
         if (_nodes.Values.Sum(static node => (long)node.Votes) > QuorumRule.MostVotes)

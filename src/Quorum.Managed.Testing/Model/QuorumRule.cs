@@ -56,7 +56,7 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
         ArgumentNullException.ThrowIfNull(options);
         if (options.TwoNode && nodes.Count != 2)
         {
-            throw new ArgumentException("two_node is for clusters of two nodes.", nameof(options));
+            throw new ArgumentException("two_node needs a cluster of two nodes.", nameof(options));
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(
@@ -64,7 +64,7 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
         ArgumentNullException.ThrowIfNull(options.TimeProvider, nameof(options));
         if (options.ExpectedVotes is < 1 or > MostVotes)
         {
-            throw new ArgumentException($"expected_votes is a number from 1 to {MostVotes}.", nameof(options));
+            throw new ArgumentException($"expected_votes must be between 1 and {MostVotes}.", nameof(options));
         }
 
         _ = ListOf(options.AutoTieBreakerNode);

@@ -32,13 +32,13 @@ public sealed class SimulatedCluster
         ArgumentNullException.ThrowIfNull(nodes);
         if (quorumType is not (QuorumType.Set or QuorumType.Free))
         {
-            throw new ArgumentOutOfRangeException(nameof(quorumType), quorumType, "Not a quorum type: Free or Set.");
+            throw new ArgumentOutOfRangeException(nameof(quorumType), quorumType, "The type must be Free or Set.");
         }
 
         SimulatedNode[] all = [.. nodes];
         if (Array.Exists(all, static node => node.Addresses is { Count: 0 or > 8 }))
         {
-            throw new ArgumentException("A node has 1 to 8 addresses.", nameof(nodes));
+            throw new ArgumentException("A node must have 1 to 8 addresses.", nameof(nodes));
         }
 
         _membership = new ClusterMembership(all, quorumType, Mutex);

@@ -162,13 +162,13 @@ public sealed record SimulatedQuorum
     private static int Number(string line, string value) =>
         int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number > 0
             ? number
-            : throw new FormatException($"'{line}': the value is a number above 0.");
+            : throw new FormatException($"'{line}': the value must be a number above 0.");
 
     private static bool IsOn(string line, string value) => value switch
     {
         "1" => true,
         "0" => false,
-        _ => throw new FormatException($"'{line}': the value is 1 or 0."),
+        _ => throw new FormatException($"'{line}': the value must be 1 or 0."),
     };
 }
 

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorum.Managed;
 
-// Cancels a token the grace before a period ends. Each renewal of the period puts that off. Like the loss of quorum it
+// Cancels a token one grace before a period ends. Each renewal of the period postpones that. Like a loss of quorum, it
 // needs no thread of the pool.
 internal sealed class EndAlarm : IDisposable
 {

@@ -9,7 +9,7 @@ internal readonly record struct Moment(long Ticks)
 
     public static Moment At(long nanoseconds) => new(nanoseconds / TimeSpan.NanosecondsPerTick);
 
-    // The later of the two; the one that there is.
+    // The later of the two moments. If the first is null, the second.
     public static Moment Later(Moment? one, Moment other) => one is { } known && known > other ? known : other;
 
     public static TimeSpan operator -(Moment later, Moment earlier) => new(later.Ticks - earlier.Ticks);

@@ -57,7 +57,7 @@ public sealed record ClusterView
     /// <summary>The parts that could not be read.</summary>
     public IEnumerable<ClusterPart> Missing => Parts.Where(static part => part.IsMissing);
 
-    // Of corosync.conf's node list; null when the configuration is missing, or has none.
+    // The votes in corosync.conf's node list; null if the configuration or its node list is missing.
     internal ConfiguredVotes? ConfiguredVotes { get; init; }
 
     // Null when the configuration is missing.
@@ -66,7 +66,7 @@ public sealed record ClusterView
     // Null when the configuration is missing.
     internal bool? IsEncrypted { get; init; }
 
-    // Why no yes of this cluster can be relied upon: it has more votes than corosync counts. Null as a rule.
+    // Why no yes of this cluster can be relied upon: it has more votes than corosync counts. Normally null.
     internal string? TooManyVotes =>
         ConfiguredVotes is { IsCountable: false } configured ? ConfiguredVotes.TooMany(configured.MostVotes)
         : Votes is { Expected: > (uint)ConfiguredVotes.MostExpected } votes ? ConfiguredVotes.TooMany(votes.Expected)

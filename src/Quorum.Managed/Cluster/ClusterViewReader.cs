@@ -77,7 +77,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
         _turn.Release();
     }
 
-    // First what says which nodes there are, and then the votes and links of these nodes.
+    // First reads which nodes there are, and then the votes and links of these nodes.
     private async ValueTask<ClusterView> ReadAllAsync(CancellationToken cancellationToken)
     {
         DateTimeOffset taken = _clock.GetUtcNow();

@@ -14,7 +14,7 @@ internal sealed record ConfiguredVotes(
     // for enough. This is the highest number of expected votes that it counts right.
     public const ulong MostExpected = 509;
 
-    // What corosync.conf says itself, in place of the sum of the nodes' votes; null as a rule.
+    // expected_votes of corosync.conf, which replaces the sum of the nodes' votes. Normally null.
     public ulong? Expected { get; init; }
 
     // Whether corosync can count these votes. If not, several sides of a cut can be quorate, each with few votes.
@@ -60,7 +60,7 @@ internal sealed record ConfiguredVotes(
                 : null;
     }
 
-    // corosync keeps a part of the configuration's numbers as texts.
+    // corosync stores some of the configuration's numbers as text.
     public static ulong? NumberOf(CmapValue value) =>
         value.TryGetUInt64(out ulong number)
             || (value.TryGetText(out string? text)

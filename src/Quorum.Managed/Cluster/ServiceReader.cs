@@ -39,11 +39,11 @@ internal readonly record struct ServiceResult<T>(ClusterPart Part, T? Value)
 // The result of a service that could not answer everything.
 internal interface IPartialResult
 {
-    // Null when nothing lacks.
+    // Null if nothing is missing.
     QuorumException? Problem { get; }
 }
 
-// The options of one service, with what is common to all taken from others.
+// Makes the options of one service, and copies the settings that all services share from other options.
 internal static class ServiceOptions
 {
     public static T Of<T>(CorosyncConnectionOptions common)

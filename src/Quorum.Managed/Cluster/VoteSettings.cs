@@ -14,7 +14,7 @@ internal sealed record VoteSettings
     // "lowest", "highest", or numbers of nodes in the order in which they are looked for.
     public string TieBreaker { get; init; } = "lowest";
 
-    // Of the last ring in which this node was quorate. Null for a daemon that has not been quorate since it started.
+    // The lowest node of the last ring in which this node was quorate. Null if it was never quorate since its start.
     public NodeId? LowestQuorate { get; init; }
 
     public NodeId? HighestQuorate { get; init; }
@@ -26,7 +26,7 @@ internal sealed record VoteSettings
     // allow_downscale, which turns it on.
     public long TrackedVotes { get; init; }
 
-    // Of the quorum device: "ffsplit" or "lms". Null for another model than net.
+    // The algorithm of the quorum device: "ffsplit" or "lms". Null for another model than net.
     public string? Algorithm { get; init; }
 
     // Heuristics are commands of the administrator. Whom the device votes for then depends on their result.

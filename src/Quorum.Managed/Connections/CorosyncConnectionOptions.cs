@@ -141,7 +141,7 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     {
         if (Model is not (QuorumModel.V0 or QuorumModel.V1))
         {
-            throw new ArgumentOutOfRangeException(nameof(Model), Model, "Not a model: V0 or V1.");
+            throw new ArgumentOutOfRangeException(nameof(Model), Model, "The model must be V0 or V1.");
         }
 
         bool wrongCallbacks = Model == QuorumModel.V0
@@ -150,7 +150,7 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
         if (wrongCallbacks)
         {
             throw new ArgumentException(
-                $"The callbacks are those of another model than {Model}: they would never be called.",
+                $"The callbacks do not belong to model {Model}, so they would never be called.",
                 nameof(Callbacks));
         }
 

@@ -48,7 +48,7 @@ internal static class QuorumErrors
     private static string Meaning(object? request, string name, CorosyncError error) => error switch
     {
         CorosyncError.Exist =>
-            $"The daemon answered {name} with CS_ERR_EXIST: this connection tracks already. "
+            $"The daemon answered {name} with CS_ERR_EXIST: this connection is already tracking. "
             + "The daemon sent the present state again.",
         CorosyncError.TryAgain =>
             $"The daemon answered {name} with CS_ERR_TRY_AGAIN: the membership is changing, or its queue is full. "

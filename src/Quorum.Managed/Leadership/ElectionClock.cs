@@ -28,10 +28,10 @@ internal sealed class ElectionClock
     // The highest token of a term that has begun, as far as is known here.
     public long HighestToken { get; private set; }
 
-    // The wall clock counts only where nothing is known yet. A clock that is set then changes nothing.
+    // The wall clock counts only where nothing is known yet. Setting the wall clock later changes nothing.
     public static ElectionClock Begin(DateTimeOffset wallClock, Moment now) => new(wallClock, now);
 
-    // What a process of this machine knew that ran before.
+    // Continues from what an earlier process on this machine knew.
     public static ElectionClock Continue(long atStart, long highestToken, DateTimeOffset wallClock, Moment now)
     {
         ElectionClock clock = new(wallClock, now);
@@ -50,7 +50,7 @@ internal sealed class ElectionClock
     // Whether an election can give a higher token than this.
     public bool LeavesHigher(ulong reading, Moment now) => reading < (ulong)(_latestAtStart + Milliseconds(now));
 
-    // Another process's clock said so. From now on this one's readings are above it, because it can be a token.
+    // Takes a reading of another process's clock. Later readings here are above it, because it can be a fencing token.
     public void Hear(long reading, Moment now)
     {
         if (reading > 0 && LeavesHigher((ulong)reading, now))

@@ -49,7 +49,7 @@ internal sealed class ElectionLease : IAsyncDisposable
     // What a lease has left just before it is renewed, at the least; null while the timeouts are not known.
     public TimeSpan? LeastLeft => _monitor.LeastLeaseLeft;
 
-    // What keeps this node from a lease and does not pass by itself; null when nothing does.
+    // A lasting reason why this node gets no lease; null if there is none.
     public QuorumException? Problem
     {
         get
@@ -80,7 +80,7 @@ internal sealed class ElectionLease : IAsyncDisposable
         }
     }
 
-    // Once one of them is gone, nobody could lead.
+    // With two nodes, nobody could lead once one of them is gone.
     private bool HasTwoNodes =>
         _monitor.Votes is { } votes && (votes.IsTwoNode || votes.Nodes.Values.Count(static vote => vote > 0) == 2);
 

@@ -33,7 +33,7 @@ internal sealed class ElectionMemory : IDisposable
         Problem = problem is null ? null : Describe(problem);
     }
 
-    // Why this process leaves nothing for the next one; null if it does.
+    // Why this process cannot save the last fencing token for the next process; null if it can.
     public IOException? Problem { get; private set; }
 
     public static ElectionMemory Open(string directory, string election)

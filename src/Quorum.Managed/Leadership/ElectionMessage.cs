@@ -33,7 +33,7 @@ internal readonly record struct ElectionMessage(ElectionWord Word, ulong Number,
     // Whatever else is sent to the group does not begin with this.
     private static ReadOnlySpan<byte> Mark => "QMel"u8;
 
-    // Null for what is no message of an election.
+    // Returns null if the bytes are not a message of an election.
     public static ElectionMessage? Read(ReadOnlySpan<byte> source)
     {
         if (!source.StartsWith(Mark))

@@ -47,16 +47,16 @@ internal sealed class ElectionRule(ElectionClock clock)
     // The last leader goes first when it can lead again, so that the lead does not move when another node dies.
     private static readonly TimeSpan Courtesy = TimeSpan.FromMilliseconds(500);
 
-    // Members of which nothing says that they do not lead, and when their hold is over.
+    // Members that may still lead, and until when.
     private readonly Dictionary<(NodeId Node, uint Process), Moment> _others = [];
 
-    // The end of what processes that are gone may have led, for each node.
+    // For each node, until when a process that is gone may still have been leading.
     private readonly Dictionary<NodeId, Moment> _gone = [];
 
-    // The same for processes that ended before this one could be told.
+    // The same time for processes that ended before this process could hear of it.
     private Moment _goneBefore;
 
-    // The own messages that have not come back, in their order: when they were sent, and in which ring.
+    // This process's messages that have not come back yet, in order: when each was sent, and in which ring.
     private readonly Queue<(ulong Number, Moment At, RingId? Ring)> _sent = [];
 
     private (NodeId Node, uint Process) _self;
@@ -85,7 +85,7 @@ internal sealed class ElectionRule(ElectionClock clock)
         // The claim has not come back.
         Claiming,
 
-        // The claim came first. What an ended process has led may not be over yet.
+        // The claim came first. But the term of a process that has ended may not be over yet.
         Elected,
 
         Leading,
@@ -96,10 +96,10 @@ internal sealed class ElectionRule(ElectionClock clock)
 
     public bool IsLeading => _phase == Phase.Leading;
 
-    // Of the present or last claim.
+    // The fencing token of the present or the last claim.
     public long Token { get; private set; }
 
-    // Whoever had a higher token has led before, and what this process writes is refused. The term must end in order.
+    // An earlier leader had a higher fencing token, so stores refuse this process's writes. The term must end cleanly.
     public bool HasLowToken => clock.HighestToken > Token;
 
     // When another process can lead if this one hears nothing any more. Only while this process leads.
@@ -163,7 +163,7 @@ internal sealed class ElectionRule(ElectionClock clock)
                 _ = _others.Remove(KeyOf(sender));
                 break;
             case ElectionWord.Claim when _phase is Phase.Elected or Phase.Leading && now < _heldUntil:
-                // Does not count: its sender reads the message that holds this process first.
+                // This claim does not count: its sender first reads the message that gives this process its hold.
                 break;
             default:
                 MayLead(KeyOf(sender), now);
@@ -185,7 +185,7 @@ internal sealed class ElectionRule(ElectionClock clock)
                 Token = clock.Read(now);
                 return Say(ElectionWord.Claim, now);
             case Phase.Claiming when now - _spokeAt > Hold:
-                // A change of the ring can lose it.
+                // A change of the ring can lose the claim.
                 GiveUp();
                 break;
             case Phase.Elected
@@ -211,7 +211,7 @@ internal sealed class ElectionRule(ElectionClock clock)
             : null;
     }
 
-    // A message of Step could not be sent.
+    // Called if a message that Step returned could not be sent.
     public void NotSent(ElectionMessage message)
     {
         _mustSpeak = true;
@@ -288,7 +288,7 @@ internal sealed class ElectionRule(ElectionClock clock)
         _lastLeader = _lastLeader == key ? null : _lastLeader;
         if (!_others.Remove(key, out Moment until) || member.Reason == CpgReason.Leave)
         {
-            // Who leads leaves when its work has ended.
+            // A leader leaves the group only after its work has ended, so nobody has to wait for it.
             return;
         }
 
@@ -300,7 +300,7 @@ internal sealed class ElectionRule(ElectionClock clock)
 
     private void Returned(ElectionMessage message, Moment now)
     {
-        // A change of the ring can lose some. Nodes that have just joined may not get what was sent before.
+        // A change of the ring can lose messages. Nodes that have just joined may not get what was sent before.
         (ulong Number, Moment At, RingId? Ring) sent = default;
         while (sent.Number < message.Number && _sent.TryDequeue(out sent))
         {

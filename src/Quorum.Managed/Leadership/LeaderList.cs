@@ -5,7 +5,7 @@ namespace Quorum.Managed;
 // Finds the elections of a cluster, and who leads in each.
 internal static class LeaderList
 {
-    // Leaders answer who joins their board within milliseconds, unless the ring changes.
+    // A leader answers a process that joins its board within milliseconds, unless the ring changes.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(

@@ -36,7 +36,7 @@ public sealed class LeaseTermsTests
         LeaseScene scene = new() { Timing = LeaseScene.TimingOf(3650, 4380, 869, 760) };
         scene.Connect();
         scene.Pass(60_000);
-        ExpectUnavailable(scene, "760 ms", "869 ms", "Leave both to corosync");
+        ExpectUnavailable(scene, "760 ms", "869 ms", "Remove both from corosync.conf");
     }
 
     [Test]

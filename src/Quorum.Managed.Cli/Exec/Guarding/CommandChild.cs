@@ -3,7 +3,7 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed.Cli;
 
-// The process that becomes the command: forked before there is quorum, it waits for the word. The guard is its parent.
+// The process that becomes the command: the guard forks it before there is quorum, and it waits for Start.
 internal sealed unsafe class CommandChild(ForkPlan* plan)
 {
     private const int Attempts = 5;
@@ -17,7 +17,7 @@ internal sealed unsafe class CommandChild(ForkPlan* plan)
 
     public int Pid { get; private set; }
 
-    // Whether a process waits for the word.
+    // Whether a forked process waits for Start.
     public bool IsWaiting => _ours >= 0 && !_started;
 
     // Becomes readable when execve has succeeded or failed; -1 when there is nothing to wait for.
@@ -75,7 +75,7 @@ internal sealed unsafe class CommandChild(ForkPlan* plan)
 
         digits[length] = 0;
         _started = true;
-        // Somebody may have stopped it.
+        // Somebody may have stopped the waiting process.
         _ = Libc.Kill(Pid, SignalNumber.Continue);
         _ = Libc.Write(_ours, digits, length + 1);
     }

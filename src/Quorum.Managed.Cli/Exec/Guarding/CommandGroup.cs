@@ -35,7 +35,7 @@ internal sealed unsafe class CommandGroup
         {
             if (Directory.Exists(path))
             {
-                // A guard of the same number in another namespace may have it.
+                // The directory may belong to a guard with the same pid in another namespace.
                 return null;
             }
 
@@ -83,7 +83,7 @@ internal sealed unsafe class CommandGroup
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It is not there, or something in it could not be ended.
+            // The control group does not exist, or a process in it could not be ended.
         }
     }
 

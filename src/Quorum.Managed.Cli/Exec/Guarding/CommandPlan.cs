@@ -92,7 +92,7 @@ internal static unsafe class CommandPlan
             environment = [.. environment.Where(static variable => Value(variable, "LISTEN_PIDFDID"u8) is null)];
         }
 
-        // That of another exec, which runs this one, says nothing of this cluster.
+        // A fencing token inherited from an outer exec says nothing about this cluster.
         environment = [.. environment.Where(static variable => Value(variable, "QUORUM_FENCING_TOKEN"u8) is null)];
         plan->Environment = NativeText.Vector(environment.Length + 1);
         plan->TokenVariable = plan->Environment + environment.Length;

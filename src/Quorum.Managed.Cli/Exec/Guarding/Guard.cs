@@ -61,7 +61,7 @@ internal sealed unsafe class Guard(
         : _isSuspended ? SuspendedInterval
         : IdleInterval;
 
-    // What was left when exec could no longer be told.
+    // The processes that were left when exec was already gone.
     public Leftover Left { get; private set; }
 
     private bool IsKilling => _phase == Phase.Ending && schedule.IsKilling;
@@ -161,7 +161,7 @@ internal sealed unsafe class Guard(
                 child.OnReaped();
                 if (child.IsWaiting && !_execGone)
                 {
-                    // Somebody has killed it before there was a command.
+                    // Somebody has killed the waiting process before it became the command.
                     child.Abandon();
                     Prepare();
                     continue;
@@ -210,7 +210,7 @@ internal sealed unsafe class Guard(
         if (_phase == Phase.Ending && (IsKilling || now >= Due) && schedule.Kill(now, child.Pid) is { } left
             && !(_execGone && _held >= 0))
         {
-            // While this process holds something for exec, others wait for the last process, and so does it.
+            // While the guard holds exec's descriptor, other nodes wait for the last process, so it waits too.
             Finish(left);
         }
     }
@@ -247,7 +247,7 @@ internal sealed unsafe class Guard(
         }
     }
 
-    // The command has no right to run any more. An end that has begun with quorum gets no more time than this one.
+    // The command has no right to run any more. A stop that began with quorum is cut short to the grace of a loss.
     private void Lose(EndCause cause)
     {
         if (_isLost || _phase == Phase.Idle || IsKilling)
@@ -297,7 +297,7 @@ internal sealed unsafe class Guard(
             _ = Libc.Kill(child.Pid, signal);
         }
 
-        // A stopped process gets no signal but this one.
+        // A stopped process handles signals only after SIGCONT.
         SignalAll(SignalNumber.Continue, repeat: false);
     }
 

@@ -79,7 +79,7 @@ internal readonly struct GuardMessage
     // A user insists while the command is being stopped: every process gets this further signal.
     public static GuardMessage Again(SignalNumber signal) => new(GuardWord.Again, (int)signal);
 
-    // The command has no right to run any more. Also while it is being stopped: less time is left then.
+    // The command has no right to run any more. If it is already being stopped, this shortens its grace.
     public static GuardMessage Lose() => new(GuardWord.Lose);
 
     // No more grace for a command that is being stopped.
@@ -171,15 +171,15 @@ internal enum EndCause
     // The first process has ended and left others behind.
     LeftBehind = 1,
 
-    // exec has not moved the time on, and it is over.
+    // exec has not extended the command's time, and that time is over.
     TimeIsOver = 2,
 }
 
-// Until when the command may run. exec moves both on many times a second. If it stops doing so the guard sends SIGTERM
-// at TermAt, and sees to it that the last process is dead at DeadAt, when another node may act.
+// Until when the command may run. exec extends both times many times a second. If it stops doing so the guard sends
+// SIGTERM at TermAt, and sees to it that the last process is dead at DeadAt, when another node may act.
 internal readonly record struct RunTime(Moment TermAt, Moment DeadAt)
 {
-    // Where nobody else waits for the command's death.
+    // The value of DeadAt if no other node waits for the command's death.
     public static Moment Never => new(long.MaxValue);
 }
 

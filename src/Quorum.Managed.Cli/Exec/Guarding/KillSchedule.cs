@@ -5,7 +5,7 @@ namespace Quorum.Managed.Cli;
 // the guard's work when the guard was killed or hangs.
 internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
 {
-    // What lives then is not allowed to be signalled, or hangs in the kernel.
+    // A process that still lives this long after SIGKILL may not be signalled by this user, or hangs in the kernel.
     public static readonly TimeSpan KillTime = TimeSpan.FromSeconds(3);
 
     private Moment? _giveUpAt;
@@ -27,8 +27,8 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
     // The grace that is left never becomes longer.
     public void Shorten(Moment killAt) => KillAt = killAt < KillAt ? killAt : KillAt;
 
-    // Kills every process. To be called again and again, because a process may start others meanwhile. Returns what is
-    // left when it is of no use any more, and null before.
+    // Kills every process. To be called again and again, because a process may start others meanwhile. Returns null
+    // until further calls are useless, and then what is left.
     public Leftover? Kill(Moment now, int command)
     {
         _giveUpAt ??= now + KillTime;

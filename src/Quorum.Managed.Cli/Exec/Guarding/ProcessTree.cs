@@ -51,7 +51,7 @@ internal sealed unsafe class ProcessTree
     // False without /proc. Then the command's group is all that can be signalled.
     public bool CanRead { get; }
 
-    // The descendants that the last SignalAll found. Never none: it is asked for while a child lives.
+    // The descendants that the last SignalAll found. At least one, because callers ask while a child lives.
     public Leftover Leftover => new(Math.Max(1, _found), _error != 0 ? _refused : _example, _error);
 
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end

@@ -32,12 +32,12 @@ internal sealed record VoteCount(
     public long VotesOfDevice =>
         !HasDevice ? 0 : Told.DeviceVotes > 0 ? Told.DeviceVotes : (long)(Configured?.DeviceVotes ?? 0);
 
-    // Below zero: so many are missing.
+    // A negative number says how many votes are missing.
     public long ToSpare => IsQuorate
         ? Math.Max(0, Total - Needed)
         : Total - (Waits ? Math.Max(Needed, Told.Expected) : Needed);
 
-    // Null, and why, if the parts of the view do not make a count.
+    // Returns null if the view lacks a part or its parts disagree. doubt then says why.
     public static VoteCount? Of(ClusterView view, out string? doubt)
     {
         doubt = view switch

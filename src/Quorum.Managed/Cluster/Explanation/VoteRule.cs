@@ -7,10 +7,10 @@ namespace Quorum.Managed;
 // corosync does: protocol-docs/daemon-behaviour.md, "Who is quorate".
 internal sealed class VoteRule(VoteCount count)
 {
-    // More combinations help nobody, and many nodes have very many.
+    // More combinations would help nobody, and a large cluster has very many.
     private const int MostWaysBack = 32;
 
-    // With more nodes that leave there are too many orders to look at.
+    // If more nodes than this leave, there are too many orders to try.
     private const int MostInOrder = 12;
 
     // Whether corosync raises and lowers what it expects in a way that hides the sum: allow_downscale keeps the votes

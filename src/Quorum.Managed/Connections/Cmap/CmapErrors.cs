@@ -33,13 +33,13 @@ internal static class CmapErrors
         0,
         IpcStage.Request,
         $"The daemon at {address} may be older than corosync 3.1.4, which can crash when its statistics are listed; "
-        + $"it was not asked. Read single keys, or {OptionNames.AllowUnsafeListing} if it has the repair, "
+        + $"it was not asked. Read single keys, or {OptionNames.AllowUnsafeListing} if it has the fix, "
         + "as Debian's 3.1.2 does.");
 
     public static InvalidOperationException NotAnInteger(CmapValueType type) => new(
         type == CmapValueType.None
             ? "The value of this cmap key is longer than an integer. Read it with GetAsync or TryGet."
-            : $"The value of this cmap key is no integer; its type is {type}. Read it with GetAsync or TryGet.");
+            : $"The value of this cmap key is not an integer; its type is {type}. Read it with GetAsync or TryGet.");
 
     public static OverflowException Negative(CmapValue value) =>
         new($"The value of this cmap key is negative: {value}. Read it with GetAsync or TryGet.");

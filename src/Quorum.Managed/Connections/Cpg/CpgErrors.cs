@@ -10,11 +10,11 @@ internal static class CpgErrors
         "This connection has joined a group before, and corosync lets it join nothing more. Join on a new connection.");
 
     public static InvalidOperationException NotJoined() => new(
-        "This connection is in no group, and the daemon would drop the message without a word. Join before you send.");
+        "This connection is in no group, and the daemon would silently drop the message. Join before you send.");
 
     public static ArgumentException TooManyAtOnce(int count, long size, string parameter) => new(
-        $"{count} messages with {size} bytes, requests included. At once go 1 to {CpgConnection.MaxMessagesAtOnce} "
-        + $"messages with {WireLimits.CpgMaxMessageSize} bytes.",
+        $"Cannot send {count} messages with {size} bytes, headers included. One call must have 1 to "
+        + $"{CpgConnection.MaxMessagesAtOnce} messages, with at most {WireLimits.CpgMaxMessageSize} bytes.",
         parameter);
 
     public static QuorumException TooLongForSocket(int length, int most) => new(
@@ -28,7 +28,7 @@ internal static class CpgErrors
         CorosyncError.NoSpace,
         0,
         IpcStage.Request,
-        $"The group {group} has {members} members, and corosync can die of more than {CpgConnection.MaxMembers}. "
+        $"The group {group} has {members} members, and corosync can crash with more than {CpgConnection.MaxMembers}. "
         + "This process stayed out, and the connection is closed. Spread the processes over several groups, or let one process a node join.");
 
     public static QuorumException NumberTaken(string group, uint process) => new(
@@ -43,7 +43,8 @@ internal static class CpgErrors
             $"This process did not become a member of {group} within {timeout.TotalSeconds:0.#######} s. "));
 
     public static QuorumException NotLeftInTime(string group, TimeSpan timeout) => NotInTime(
-        FormattableString.Invariant($"corosync did not agree to a leave of {group} within {timeout.TotalSeconds:0.#######} s. "));
+        FormattableString.Invariant(
+            $"corosync did not confirm within {timeout.TotalSeconds:0.#######} s that this process left {group}. "));
 
     private static QuorumException NotInTime(string what) => new(
         CorosyncError.TryAgain,

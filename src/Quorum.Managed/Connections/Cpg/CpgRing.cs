@@ -32,7 +32,7 @@ internal sealed class CpgRing
                 return change;
             }
 
-            // The processes of a node that joins the ring are told before the ring is.
+            // corosync reports the processes of a joining node before it reports the new ring.
             foreach (CpgMember member in change.Joined)
             {
                 if (!_nodes.Contains(member.NodeId))

@@ -107,7 +107,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         return new ValueTask(batch, batch.Version);
     }
 
-    // It is the task of a caller that awaits, too.
+    // The batch is also the task that the caller awaits.
     private sealed class MessageBatch : Batch, IValueTaskSource
     {
         public void GetResult(short token)

@@ -130,7 +130,7 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
 
     protected abstract ServiceReading Missing(ClusterPart part);
 
-    // Each request has a limit, and the number of requests is the service's to say.
+    // Limits the whole reading. Each request has a limit too, but the service decides how many requests there are.
     private async Task<ServiceReading?> ReadInTimeAsync(TConnection service, CancellationToken end)
     {
         // This limit uses the system's clock, like the limits of requests. The monitor's clock can belong to a test,

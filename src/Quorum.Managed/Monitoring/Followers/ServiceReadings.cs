@@ -46,7 +46,7 @@ internal abstract record ServiceReading(ClusterPart Part)
 // ring: the membership that the votes are of. Null with votes that could not be read.
 internal sealed record VotesReading(ClusterPart Part, RingId? Ring, ClusterVotes? Votes) : ServiceReading(Part)
 {
-    // The votes of another ring would belong to other members. Those of this ring follow, or have come too early.
+    // The votes of another ring would belong to other members. This ring's votes come later, or came too early.
     public override QuorumSnapshot AddTo(QuorumSnapshot snapshot) => Votes is null || IsOf(snapshot)
         ? snapshot with { Votes = Votes, VotesPart = Part }
         : snapshot with { Votes = null, VotesPart = Part with { ReadAt = null } };

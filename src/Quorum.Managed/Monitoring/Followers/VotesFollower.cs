@@ -11,7 +11,7 @@ internal sealed class VotesFollower(
 {
     private RingId? _ring;
 
-    // The answer to getinfo has the votes of before until the quorum notification follows the node list.
+    // Between the node list and the quorum notification, getinfo still answers with the old votes.
     private bool _isChanging;
 
     protected override TimeSpan Quiet => TimeSpan.Zero;
