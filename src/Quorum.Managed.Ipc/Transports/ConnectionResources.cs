@@ -10,9 +10,7 @@ namespace Quorum.Managed.Ipc;
 // at the same time as Dispose never touches unmapped memory, or a descriptor that now belongs to something else.
 internal sealed class ConnectionResources : SafeHandle
 {
-    private readonly List<MemoryMappedViewAccessor> _views = [];
-    private readonly List<RingMemory> _rings = [];
-    private readonly List<IDisposable> _sockets = [];
+    private readonly ReleaseSteps _release = new();
     private readonly Lock _pollLock = new();
     private SafeFileHandle? _pollHandle;
 
@@ -21,7 +19,8 @@ internal sealed class ConnectionResources : SafeHandle
         : base(IntPtr.Zero, ownsHandle: true)
     {
         Setup = setup;
-        _sockets.Add(setup);
+        _release.Add(setup.Dispose);
+        _release.Add(() => _pollHandle?.Dispose());
         SetHandle(-1); // there is no handle of its own: any value but the invalid one
     }
 
@@ -30,22 +29,16 @@ internal sealed class ConnectionResources : SafeHandle
     public override bool IsInvalid => handle == IntPtr.Zero;
 
     // Takes over a mapped file, and returns its address in memory.
-    public unsafe byte* Add(MemoryMappedViewAccessor view)
-    {
-        byte* address = null;
-        view.SafeMemoryMappedViewHandle.AcquirePointer(ref address);
-        _views.Add(view);
-        return address + view.PointerOffset;
-    }
+    public unsafe byte* Add(MemoryMappedViewAccessor view) => _release.Add(view);
 
     // Counts this process among the users of a ring.
     public void Add(RingMemory ring)
     {
         Interlocked.Increment(ref ring.ReferenceCount);
-        _rings.Add(ring);
+        _release.Add(() => Interlocked.Decrement(ref ring.ReferenceCount));
     }
 
-    public void Add(IDisposable socket) => _sockets.Add(socket);
+    public void Add(IDisposable socket) => _release.Add(socket.Dispose);
 
     // Returns the same descriptor to every caller, or a new one if a caller has closed it. The connection itself never
     // uses this descriptor. So a caller may close it, or keep a reference to it without delaying Dispose.
@@ -57,23 +50,7 @@ internal sealed class ConnectionResources : SafeHandle
         }
     }
 
-    protected override bool ReleaseHandle()
-    {
-        foreach (RingMemory ring in _rings)
-        {
-            Interlocked.Decrement(ref ring.ReferenceCount);
-        }
-
-        foreach (MemoryMappedViewAccessor view in _views)
-        {
-            view.SafeMemoryMappedViewHandle.ReleasePointer();
-            view.Dispose();
-        }
-
-        _pollHandle?.Dispose();
-        _sockets.ForEach(static socket => socket.Dispose());
-        return true;
-    }
+    protected override bool ReleaseHandle() => _release.Run();
 }
 
 // Keeps a handle's resources from being released while an operation uses them. Throws ObjectDisposedException if they

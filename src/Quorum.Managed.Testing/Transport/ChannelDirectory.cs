@@ -26,7 +26,7 @@ internal sealed unsafe class ChannelDirectory
     private readonly PeerCredentials _owner;
     private readonly string _service;
     private readonly List<string> _files = new(6);
-    private readonly List<MemoryMappedViewAccessor> _views = new(6);
+    private readonly ReleaseSteps _unmapping = new();
 
     private ChannelDirectory(string path, PeerCredentials owner, string service)
     {
@@ -89,23 +89,10 @@ internal sealed unsafe class ChannelDirectory
             MemoryMappedFileAccess.ReadWrite,
             HandleInheritability.None,
             leaveOpen: true);
-        MemoryMappedViewAccessor view = mapped.CreateViewAccessor(0, bytes, MemoryMappedFileAccess.ReadWrite);
-        _views.Add(view);
-        byte* address = null;
-        view.SafeMemoryMappedViewHandle.AcquirePointer(ref address);
-        return address + view.PointerOffset;
+        return _unmapping.Add(mapped.CreateViewAccessor(0, bytes, MemoryMappedFileAccess.ReadWrite));
     }
 
-    public void Unmap()
-    {
-        foreach (MemoryMappedViewAccessor view in _views)
-        {
-            view.SafeMemoryMappedViewHandle.ReleasePointer();
-            view.Dispose();
-        }
-
-        _views.Clear();
-    }
+    public void Unmap() => _ = _unmapping.Run();
 
     // Removes the server's own files, and then the directory if it is empty. The client owns the directory, and may
     // have put other files there.

@@ -1,0 +1,47 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Testing.Tests;
+
+/// <summary>Cluster daemons commonly lock their memory with mlockall(2), and so the files of their connections.</summary>
+[NonParallelizable]
+public sealed class LockedMemoryTests
+{
+    [TestCase(IpcConnectionType.SharedMemory)]
+    [TestCase(IpcConnectionType.Socket)]
+    public async Task Dispose_with_locked_memory_leaves_nothing_in_client_and_simulator(IpcConnectionType transport)
+    {
+        // The runtime opens some things at first use, and keeps them.
+        await ConnectAndDisposeAsync(transport, static () => { });
+        HeldResources before = HeldResources.Take();
+        await ConnectAndDisposeAsync(transport, LockMappedFiles);
+        await HeldResources.NothingSinceAsync(before);
+    }
+
+    private static async Task ConnectAndDisposeAsync(IpcConnectionType transport, Action whileConnected)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Transport = transport });
+        using QuorumConnection connection = await QuorumConnection.ConnectAsync(
+            new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint), AssumeModelV1 = true });
+        whileConnected();
+    }
+
+    // One page of each file is enough, and needs no privilege.
+    private static void LockMappedFiles()
+    {
+        int[] results =
+        [
+            .. File.ReadAllLines("/proc/self/maps")
+                .Where(static line => line.Contains("/dev/shm/qb-", StringComparison.Ordinal))
+                .Select(static line => nuint.Parse(
+                    line.Split('-')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture))
+                .Select(static address => Lock(address, 1)),
+        ];
+        Assert.That(results, Is.Not.Empty.And.All.Zero);
+    }
+
+    [DllImport("libc", EntryPoint = "mlock")]
+    private static extern int Lock(nuint address, nuint length);
+}
