@@ -1,11 +1,23 @@
 using System.Diagnostics;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
 public sealed class MonitorTests : MonitorFixture
 {
+    // A pause that is rounded down ends before the question is due, and the monitor then spins until it is.
+    [Test]
+    public async Task Pause_before_a_question_is_rounded_up_to_whole_milliseconds()
+    {
+        TimeSpan interval = TimeSpan.FromMilliseconds(500);
+        Time.Jump(TimeSpan.FromMilliseconds(0.5));
+        await MakeQuorateAsync();
+        await Wait.UntilAsync(() => Time.IsArmed(interval * 0.9, interval), "the timer of the next question");
+        Assert.That(Time.IsArmed(interval, interval));
+    }
+
     [Test]
     public void Current_before_start_is_unknown()
     {
