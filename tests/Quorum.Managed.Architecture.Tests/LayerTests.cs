@@ -59,6 +59,16 @@ public sealed class LayerTests
         Assert.That(references, Is.SubsetOf(Allowed[project]));
     }
 
+    // A file that is linked into another project is a reference that no assembly shows.
+    [TestCaseSource(nameof(Projects))]
+    public void Project_compiles_no_file_of_another_project(string project)
+    {
+        IEnumerable<string> linked = ProjectFile(project).Descendants("Compile")
+            .SelectMany(static item => ((string?)item.Attribute("Include") ?? "").Split(';'))
+            .Where(static path => path.Contains("..", StringComparison.Ordinal) || path.Contains('$'));
+        Assert.That(linked, Is.Empty);
+    }
+
     [TestCaseSource(nameof(Projects))]
     public void Compiled_assembly_references_only_what_its_layer_may(string project)
     {

@@ -78,10 +78,17 @@ public sealed class TypedSettingsTests
     [TestCase("2m", 120_000)]
     [TestCase("1h", 3_600_000)]
     [TestCase("00:00:02", 2000)]
-    [TestCase("0:2", 120_000)]
+    [TestCase("0:2:0", 120_000)]
+    [TestCase("0.00:02", 120_000)]
+    [TestCase("2 s", 2000)]
+    [TestCase("2min", 120_000)]
     public void Time_is_read_as_on_the_command_line_and_as_before(string text, int milliseconds) =>
         Assert.That(
             Read(("Quorum:MaxStaleness", text)).MaxStaleness, Is.EqualTo(TimeSpan.FromMilliseconds(milliseconds)));
+
+    [Test]
+    public void Zero_is_never_ambiguous([Values("0", "0:00", "00:00:00", "0s", "0 ms")] string text) =>
+        Assert.That(Read(("Quorum:LeaseMargin", text)).LeaseMargin, Is.EqualTo(TimeSpan.Zero));
 
     [TestCase("1000")]
     [TestCase("1000,1001", 1001)]
@@ -102,6 +109,9 @@ public sealed class TypedSettingsTests
     }
 
     [TestCase("MaxStaleness", "2", "2s")]
+    [TestCase("ConnectTimeout", "1", "write 1s")]
+    [TestCase("MaxStaleness", "0:30", "write 30s if you mean seconds, or 30m")]
+    [TestCase("ReconnectMaxDelay", "01:00", "write 60s if you mean seconds, or 60m")]
     [TestCase("MaxStaleness", "soon", "2s")]
     [TestCase("Assurance", "Lease", "Leased")]
     [TestCase("IncludeVotes", "2", "true or false")]
@@ -114,6 +124,7 @@ public sealed class TypedSettingsTests
     }
 
     [TestCase("ConnectTimeout", "-1s")]
+    [TestCase("ConnectTimeout", "1")]
     [TestCase("ConnectTimeout", "2")]
     [TestCase("SharedMemoryDirectory", "dev/shm")]
     public void Wrong_value_of_an_election_fails_the_start_like_that_of_a_monitor(string setting, string value)

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -177,13 +176,4 @@ internal sealed class MonitorConnection : IMonitorConnection
         _records.Dispose();
         return _connection.DisposeAsync();
     }
-}
-
-// Which errors say that the daemon did not answer in time.
-internal static class RequestTimeouts
-{
-    public static bool IsOne(Exception? error) =>
-        error is TimeoutException
-            or QuorumException { Errno: Errno.ETIMEDOUT }
-            or QuorumException { Error: CorosyncError.Timeout };
 }

@@ -10,13 +10,21 @@ public sealed class DurationsTests
     [TestCase("2m", 120_000)]
     [TestCase("1h", 3_600_000)]
     [TestCase("1ms", 1)]
+    [TestCase("2 s", 2000)]
+    [TestCase("500 ms", 500)]
+    [TestCase("2min", 120_000)]
+    [TestCase("2 min", 120_000)]
+    [TestCase("10sec", 10_000)]
+    [TestCase("20msec", 20)]
+    [TestCase("1hr", 3_600_000)]
     public void Parse_duration_reads_it(string text, double milliseconds) =>
         Assert.That(Durations.Parse(text).TotalMilliseconds, Is.EqualTo(milliseconds));
 
     [TestCase("")]
     [TestCase("s")]
     [TestCase("-1s")]
-    [TestCase("5 s")]
+    [TestCase("5 m s")]
+    [TestCase("5 5s")]
     [TestCase("1e3")]
     [TestCase("NaN")]
     [TestCase("Infinity")]

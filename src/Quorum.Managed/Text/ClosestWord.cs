@@ -1,6 +1,6 @@
-namespace Quorum.Managed.Programs;
+namespace Quorum.Managed;
 
-// Finds the word that somebody meant who mistyped a name. Quorum.Managed.Hosting compiles this file too.
+// Finds the word that somebody meant who mistyped a name.
 internal static class ClosestWord
 {
     // Null if no word is so near that it was meant. Case and hyphens do not count.

@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace Quorum.Managed;
+
+// Durations in arguments, settings, scripts and messages: 500ms, 5s, 2m, 1h, or a number of seconds. Parse also accepts
+// what Format prints (2 s), and Pacemaker's units (2min).
+internal static class Durations
+{
+    // Below the longest time that .NET's timers accept, which is 49 days.
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(24);
+
+    public static TimeSpan Parse(string text, bool mayBeZero = false)
+    {
+        string unit = text[(text.AsSpan().LastIndexOfAnyExceptInRange('a', 'z') + 1)..];
+        const NumberStyles Style = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
+        if (MillisecondsOf(unit) is not { } factor
+            || !double.TryParse(text[..^unit.Length], Style, CultureInfo.InvariantCulture, out double number))
+        {
+            throw new FormatException($"'{text}' is not a duration: write 500ms, 5s, 2m, 1h or a number of seconds.");
+        }
+
+        double milliseconds = number * factor;
+        return (milliseconds >= 1 || (mayBeZero && milliseconds >= 0)) && milliseconds <= Longest.TotalMilliseconds
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : throw new FormatException(
+                $"'{text}' is out of range: a duration is at least 1ms and at most {Longest.TotalHours:0}h.");
+    }
+
+    public static string Format(TimeSpan time) => time.TotalSeconds < 1
+        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.###} ms")
+        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###} s");
+
+    private static double? MillisecondsOf(string unit) => unit switch
+    {
+        "ms" or "msec" => 1,
+        "" or "s" or "sec" => 1000,
+        "m" or "min" => 60_000,
+        "h" or "hr" => 3_600_000,
+        _ => null,
+    };
+}
