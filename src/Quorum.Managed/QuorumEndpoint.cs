@@ -25,7 +25,7 @@ public sealed record QuorumEndpoint
     /// What the environment says when a connection is made: the endpoint in the variable QUORUM_ENDPOINT, and
     /// <see cref="Automatic"/> where the variable is not set or empty. The default of
     /// <see cref="CorosyncConnectionOptions.Endpoint"/>; any endpoint given there goes before the variable. A variable
-    /// that is no endpoint fails the connection at <see cref="IpcStage.Resolve"/>.
+    /// that is not a valid endpoint fails the connection at <see cref="IpcStage.Resolve"/>.
     /// </summary>
     public static QuorumEndpoint Default { get; } = new("default", addresses: null);
 
@@ -48,7 +48,7 @@ public sealed record QuorumEndpoint
     /// The addresses of the quorum service that are tried, in order. Of <see cref="Default"/>: what the environment
     /// says now.
     /// </summary>
-    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is no endpoint.</exception>
+    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is not valid.</exception>
     public IReadOnlyList<IpcAddress> Addresses => _addresses ?? FromEnvironment().Addresses;
 
     /// <summary>An abstract socket name.</summary>
@@ -68,7 +68,7 @@ public sealed record QuorumEndpoint
     /// or empty.
     /// </summary>
     /// <returns>Never <see cref="Default"/>.</returns>
-    /// <exception cref="FormatException">The variable is no endpoint.</exception>
+    /// <exception cref="FormatException">The variable is not a valid endpoint.</exception>
     public static QuorumEndpoint FromEnvironment()
     {
         string? text = Environment.GetEnvironmentVariable(EnvironmentVariable);
@@ -129,7 +129,7 @@ public sealed record QuorumEndpoint
     /// name with another end gives <c>NAME-service</c>.
     /// </returns>
     /// <exception cref="ArgumentException">The name is empty, or an address would become too long.</exception>
-    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is no endpoint.</exception>
+    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is not valid.</exception>
     public IReadOnlyList<IpcAddress> AddressesOf(string service)
     {
         ArgumentException.ThrowIfNullOrEmpty(service);

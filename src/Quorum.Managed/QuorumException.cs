@@ -10,8 +10,8 @@ namespace Quorum.Managed;
 /// <remarks>
 /// Misuse throws the usual exceptions of .NET instead: <see cref="ArgumentException"/>,
 /// <see cref="ObjectDisposedException"/> (where libquorum returns CS_ERR_BAD_HANDLE),
-/// <see cref="OperationCanceledException"/>. An exception of this very class says that a time limit passed
-/// (<see cref="CorosyncError.TryAgain"/>, ETIMEDOUT); the connection stays usable.
+/// <see cref="OperationCanceledException"/>. A request whose time limit has passed throws this class itself, with
+/// <see cref="CorosyncError.TryAgain"/> and ETIMEDOUT. The connection normally stays usable.
 /// </remarks>
 public class QuorumException : Exception
 {

@@ -94,7 +94,7 @@ public enum QuorumBasis
     /// </summary>
     None = 0,
 
-    /// <summary>After the last gap the daemon's token counter showed that its ring is alive.</summary>
+    /// <summary>A lease: the daemon's counter of totem tokens shows that its ring is alive.</summary>
     TokenCounter = 1,
 
     /// <summary>

@@ -139,7 +139,7 @@ public sealed record ClusterNode
     public ClusterNodeState State { get; init; }
 
     /// <summary>
-    /// Whether a link to it works; <see langword="null"/> when the links are missing. The own node always is reachable.
+    /// Whether a link to it works; <see langword="null"/> when the links are missing. The local node is reachable.
     /// </summary>
     public bool? IsReachable { get; init; }
 

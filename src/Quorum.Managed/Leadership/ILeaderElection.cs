@@ -24,7 +24,7 @@ public interface ILeaderElection
 
     /// <summary>
     /// What keeps this process from leading or from knowing who leads, such as a corosync that cannot be reached;
-    /// <see langword="null"/> when nothing does. Not to have been chosen is no error.
+    /// <see langword="null"/> when nothing does. It is not an error that another process was chosen.
     /// </summary>
     Exception? Error { get; }
 
