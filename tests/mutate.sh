@@ -20,7 +20,7 @@ requests)
 monitoring)
     project=Quorum.Managed
     mutate='"**/Monitoring/QuorumEvaluator.cs", "**/Monitoring/Assurance/*.cs", "**/Monitoring/Snapshots/*.cs"'
-    without=(*Allocation*.cs MonitorUserCodeTests.cs ServiceConnections Cmap QuorumConnection*Tests.cs)
+    without=(Allocation Monitoring/MonitorUserCodeTests.cs ServiceConnections Connections/QuorumConnection*Tests.cs)
     ;;
 *) sed -n '2,7p' "$0" >&2; exit 2 ;;
 esac

@@ -4,6 +4,7 @@ using Quorum.Managed.Testing;
 namespace Quorum.Managed.Cli.Tests;
 
 // Command lines, exit codes and JSON fields that scripts of commits 8653aac and 779c50c rely on. Cases are only added.
+[Category(Lane.Slow)]
 public sealed class FormerScriptsTests
 {
     private const string Common = "--shm-dir /dev/shm --trust-uid 0 --max-message-size 65536 --timeout 30s --json ";

@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>Readiness is live, and what one node alone may hold is leased.</summary>
+[Category(Lane.Quick)]
 public sealed class AssuranceTests : SimulatedFixture
 {
     private string File => Path.Combine(Folder, "state");

@@ -7,6 +7,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>Requests that change nothing. One gateway answers them all.</summary>
+[Category(Lane.Quick)]
 public sealed class RequestTests
 {
     private static QuorumSimulator _simulator = null!;

@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>Starts that fail or are interrupted. What had begun by then must end in order.</summary>
+[Category(Lane.Dotnet)]
 public sealed class StartTests
 {
     // Whether the parts still run when the start fails is a matter of chance.

@@ -10,6 +10,7 @@ namespace Quorum.Managed.Hosting.Tests;
 /// twice. QUORUM_LONG=1 plays all pairs for both kinds of service.
 /// </summary>
 [Parallelizable(ParallelScope.Children)]
+[Category(Lane.Slow)]
 public sealed class HungWorkTests
 {
     private const int Killed = 128 + NodeProcess.Kill;
@@ -29,7 +30,7 @@ public sealed class HungWorkTests
         from ending in Enum.GetValues<Ending>()
         from leads in (bool[])[true, false]
         where leads || ending != Ending.Standby
-        where Environment.GetEnvironmentVariable("QUORUM_LONG") == "1"
+        where Rounds.IsLong
             || ((int)ending == ((int)hang + (3 * ((int)hang / 5))) % 5
                 && leads == ((int)hang % 2 == 0 || ending == Ending.Standby))
         select new TestCaseData(hang, ending, leads);

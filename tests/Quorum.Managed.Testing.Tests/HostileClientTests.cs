@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport.Raw;
 namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>What one client can do to the simulator's rings and files. Other clients must not notice it.</summary>
+[Category(Lane.Slow)]
 public sealed class HostileClientTests() : FaultFixture(IpcConnectionType.SharedMemory)
 {
     private const uint Outside = 0x20000000;

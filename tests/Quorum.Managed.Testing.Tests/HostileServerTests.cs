@@ -12,6 +12,7 @@ namespace Quorum.Managed.Testing.Tests;
 [TestFixture(IpcConnectionType.SharedMemory)]
 [TestFixture(IpcConnectionType.Socket)]
 [NonParallelizable]
+[Category(Lane.Slow)]
 public sealed class HostileServerTests(IpcConnectionType transport)
 {
     private const int RoundsOfASeed = 150;

@@ -6,10 +6,9 @@ namespace Quorum.Managed.Testing.Tests;
 /// <summary>Many clients, slow clients and clients that die: no event is lost, and nothing is left behind.</summary>
 [TestFixture(IpcConnectionType.SharedMemory)]
 [TestFixture(IpcConnectionType.Socket)]
+[Category(Lane.Slow)]
 public sealed class LoadTests(IpcConnectionType transport) : NativeFixture
 {
-    private static bool IsLong => Environment.GetEnvironmentVariable("QUORUM_LONG") is "1";
-
     [Test]
     public async Task Two_hundred_connections_at_once_all_see_the_change()
     {
@@ -72,7 +71,7 @@ public sealed class LoadTests(IpcConnectionType transport) : NativeFixture
     public async Task Clients_killed_at_random_moments_leave_nothing()
     {
         const int WarmUp = 20;
-        int kills = IsLong ? 1000 : 2 * WarmUp;
+        int kills = Rounds.IsLong ? 1000 : 2 * WarmUp;
         Random random = new(20261123);
         await using QuorumSimulator simulator = Start(transport);
         long memory = 0;

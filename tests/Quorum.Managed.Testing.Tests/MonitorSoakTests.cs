@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
@@ -10,12 +9,12 @@ namespace Quorum.Managed.Testing.Tests;
 /// QUORUM_SOAK_HOURS says how many hours of that clock.
 /// </summary>
 [NonParallelizable]
+[Category(Lane.Slow)]
 public sealed class MonitorSoakTests
 {
     private const int Factor = 100;
 
-    private static readonly TimeSpan Length = TimeSpan.FromHours(double.Parse(
-        Environment.GetEnvironmentVariable("QUORUM_SOAK_HOURS") ?? "0.15", CultureInfo.InvariantCulture));
+    private static readonly TimeSpan Length = TimeSpan.FromHours(Rounds.Count("QUORUM_SOAK_HOURS", 0.15, inLongRun: 24));
 
     private static readonly Predicate<QuorumSnapshot> NotKnown = static told => told.State == QuorumState.Unknown;
     private static readonly Predicate<QuorumSnapshot> WithOneOther =

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Testing.Tests;
 [TestFixture(IpcConnectionType.SharedMemory)]
 [TestFixture(IpcConnectionType.Socket)]
 [NonParallelizable]
+[Category(Lane.Slow)]
 public sealed class RandomClientTests(IpcConnectionType transport) : FaultFixture(transport)
 {
     private const int RoundsOfASeed = 100;

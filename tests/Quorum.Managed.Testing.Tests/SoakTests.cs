@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
@@ -10,13 +9,13 @@ namespace Quorum.Managed.Testing.Tests;
 /// Connections made and ended in every way, again and again: nothing may be left. QUORUM_SOAK says how many cycles.
 /// </summary>
 [NonParallelizable]
+[Category(Lane.Slow)]
 public sealed class SoakTests
 {
     // Each cycle has this many calls that race with the end of their connection.
     private const int Calls = 10;
 
-    private static readonly int Cycles = int.Parse(
-        Environment.GetEnvironmentVariable("QUORUM_SOAK") ?? "300", CultureInfo.InvariantCulture);
+    private static readonly int Cycles = Rounds.Count("QUORUM_SOAK", 300, inLongRun: 50_000);
 
     private static readonly Func<QuorumConnection, Task>[] Each =
     [

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Cli.Tests;
 /// <summary>nodes and links with --follow, as processes beside a simulated cluster.</summary>
 [Parallelizable(ParallelScope.All)]
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+[Category(Lane.Slow)]
 public sealed class FollowProcessTests : IAsyncDisposable
 {
     private const string LeaveScreen = "\e[?1049l";

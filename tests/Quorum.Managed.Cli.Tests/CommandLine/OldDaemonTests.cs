@@ -9,6 +9,7 @@ namespace Quorum.Managed.Cli.Tests;
 [TestFixture(false)]
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public sealed class OldDaemonTests(bool is2x) : IDisposable
 {
     private readonly RawOldDaemon _daemon = new(is2x);

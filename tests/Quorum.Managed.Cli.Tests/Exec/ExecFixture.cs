@@ -13,6 +13,7 @@ namespace Quorum.Managed.Cli.Tests;
 /// </summary>
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public abstract class ExecFixture
 {
     // Waits until it gets SIGTERM; then it says so and ends with 0. The trap ends a sleep that was forked just after.

@@ -2,6 +2,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
 
+[Category(Lane.Quick)]
 public sealed class ExecRestartTests : ExecFixture
 {
     [Test]

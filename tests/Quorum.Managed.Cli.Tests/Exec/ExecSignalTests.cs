@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
 
+[Category(Lane.Dotnet)]
 public sealed class ExecSignalTests : ExecFixture
 {
     // Counts a signal, and prints the count when another process asks for it by SIGALRM.

@@ -7,6 +7,7 @@ namespace Quorum.Managed.Cli.Tests;
 
 /// <summary>What status, check, nodes and leaders say beside Pacemaker, and their exit codes.</summary>
 [UnsupportedOSPlatform("windows")]
+[Category(Lane.Slow)]
 public sealed class PacemakerCommandTests
 {
     private const string Stopped = "echo 'crm_mon: Connection to cluster failed' >&2; exit 102";

@@ -7,6 +7,7 @@ namespace Quorum.Managed.Cli.Tests;
 // A command that is the first process of a PID namespace, as in a container, and waits for a daemon that never answers.
 [Parallelizable(ParallelScope.All)]
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+[Category(Lane.Slow)]
 public sealed class FirstProcessTests : IDisposable
 {
     private string _path = string.Empty;

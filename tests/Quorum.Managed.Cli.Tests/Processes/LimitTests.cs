@@ -6,13 +6,14 @@ namespace Quorum.Managed.Cli.Tests;
 // Limits of the shell that starts the command. Below some of them .NET itself cannot start, and ends with a code of its
 // own, which must be neither of the two answers.
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public sealed class LimitTests
 {
     private QuorumSimulator _simulator = null!;
 
     // Each takes three starts of .NET. tests/run.sh --long takes every one of them.
     private static IEnumerable<int> FileLimits => Enumerable.Range(8, 73)
-        .Where(static files => files % 4 == 0 || Environment.GetEnvironmentVariable("QUORUM_LONG") is { Length: > 0 });
+        .Where(static files => files % 4 == 0 || Rounds.IsLong);
 
     [OneTimeSetUp]
     public void StartSimulator() => _simulator = QuorumSimulator.Start();

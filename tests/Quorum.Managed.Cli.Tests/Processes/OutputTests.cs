@@ -6,6 +6,7 @@ namespace Quorum.Managed.Cli.Tests;
 
 // An answer is an answer: what cannot be printed changes no exit code, except that of status, whose output it is.
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public sealed class OutputTests
 {
     private static readonly string[] Outputs =

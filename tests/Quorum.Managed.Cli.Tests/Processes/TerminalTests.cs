@@ -5,6 +5,7 @@ namespace Quorum.Managed.Cli.Tests;
 
 // Commands on a terminal, which script(1) provides.
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public sealed class TerminalTests
 {
     private const string EnterScreen = "\e[?1049h";

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Cli.Tests;
 
 // watch as a process whose output is not read, or no longer there.
 [Parallelizable(ParallelScope.All)]
+[Category(Lane.Slow)]
 public sealed class WatchProcessTests
 {
     private const string EnterScreen = "\e[?1049h";

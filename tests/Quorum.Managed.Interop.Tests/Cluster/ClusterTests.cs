@@ -8,6 +8,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// Three real nodes. Every managed connection sees what a libquorum handle on the same node sees, and what they see is
 /// the expected sequence.
 /// </summary>
+[Category(Lane.Quick), Category(Lane.Sockets)]
 public sealed class ClusterTests : CorosyncFixture
 {
     [TestCase(ClusterTransport.Udpu)]

@@ -6,6 +6,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>One real daemon that hangs, stops, dies or comes back.</summary>
+[Category(Lane.Sockets)]
 public sealed class DaemonDeathTests : CorosyncFixture
 {
     [Test]

@@ -12,6 +12,7 @@ namespace Quorum.Managed.Interop.Tests.Cluster;
 /// QUORUM_FORECASTS is the number of sets for each configuration. QUORUM_FORECAST_SEED repeats a run.
 /// </remarks>
 [Parallelizable(ParallelScope.Children)]
+[Category(Lane.Votes)]
 public sealed class ExplanationClusterTests : CorosyncFixture
 {
     private const string Lms = "last_man_standing: 1; last_man_standing_window: 600";

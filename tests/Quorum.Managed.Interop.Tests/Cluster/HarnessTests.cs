@@ -4,6 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>Tests of the test support itself, with native clients.</summary>
+[Category(Lane.MoreSockets)]
 public sealed partial class HarnessTests : CorosyncFixture
 {
     [Test]

@@ -10,6 +10,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// in ten seconds with many. A single wake-up per connection would show.
 /// </summary>
 [NonParallelizable]
+[Category(Lane.Rare)]
+[NotWith(Surroundings.OtherReleases, "It measures the client while the daemon sends nothing.")]
 public sealed class IdleTests : CorosyncFixture
 {
     private const int MostConnections = 500;

@@ -4,6 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>Many calls, threads and connections on one real daemon.</summary>
+[Category(Lane.Quiet)]
 public sealed class LoadTests : CorosyncFixture
 {
     [Test]

@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The program that the guides show is under samples/. Here it runs on a real cluster.</summary>
+[Category(Lane.Quick)]
 public class ReadmeTests : CorosyncFixture
 {
     [Test]

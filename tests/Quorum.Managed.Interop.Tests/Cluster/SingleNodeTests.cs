@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>A managed connection to one real daemon.</summary>
+[Category(Lane.Quick), Category(Lane.Sockets)]
 public sealed class SingleNodeTests : CorosyncFixture
 {
     [Test]

@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The quorum command as a process in the nodes of real clusters.</summary>
+[Category(Lane.Commands), Category(Lane.Quick), Category(Lane.MoreSockets), Category(Lane.Arm64)]
 public sealed class CliTests : CorosyncFixture
 {
     private static readonly string[] Status = ["status", "--json", "--timeout", "20s"];

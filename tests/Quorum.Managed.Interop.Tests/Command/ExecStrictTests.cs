@@ -7,11 +7,13 @@ namespace Quorum.Managed.Interop.Tests;
 /// <c>quorum exec --strict</c> at corosync's own timing: when another node has its first node list without this node,
 /// the command is dead. QUORUM_LONG=1 in the environment repeats each fault.
 /// </summary>
+[Category(Lane.Patient), Category(Lane.MoreSockets), Category(Lane.Arm64)]
+[NotWith(Surroundings.Arm64Binary, "qemu-user refuses PR_SET_CHILD_SUBREAPER, by which exec finds orphans.")]
 public sealed class ExecStrictTests : DefaultTimingFixture
 {
     private const int Stop = 19;
 
-    private static readonly int Rounds = Environment.GetEnvironmentVariable("QUORUM_LONG") is "1" ? 13 : 1;
+    private static readonly int Rounds = TestSupport.Rounds.IsLong ? 13 : 1;
 
     [TestCase("partition")]
     [TestCase("daemon killed")]

@@ -7,6 +7,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>
 /// <c>quorum wait</c> and <c>quorum exec</c> as processes in the nodes of a real cluster, with a script as the command.
 /// </summary>
+[Category(Lane.Patient), Category(Lane.MoreSockets), Category(Lane.Arm64)]
+[NotWith(Surroundings.Arm64Binary, "qemu-user refuses PR_SET_CHILD_SUBREAPER, by which exec finds orphans.")]
 public sealed class ExecTests : CorosyncFixture
 {
     // Prints a line for each event, and has a child process. SIGTERM ends it with code 3, unless it is called stubborn.

@@ -8,6 +8,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// The commands with <c>--model v0</c> in the nodes of a real cluster at corosync's own timing. corosync without model
 /// V1 is not installed here, and newer ones speak V0 as it did.
 /// </summary>
+[Category(Lane.Commands)]
 public sealed class ModelV0CliTests : DefaultTimingFixture
 {
     // Says that it got SIGTERM, and ends.

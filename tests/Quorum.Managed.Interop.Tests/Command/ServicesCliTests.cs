@@ -9,6 +9,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>
 /// The commands that ask the services around quorum, beside corosync's own tools on the same daemons.
 /// </summary>
+[Category(Lane.Commands), Category(Lane.MoreSockets), Category(Lane.Arm64)]
 public sealed partial class ServicesCliTests : CorosyncFixture
 {
     private static readonly CorosyncClusterOptions Knet = new() { Nodes = 3 };

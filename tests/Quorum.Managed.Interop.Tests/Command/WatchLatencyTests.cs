@@ -9,6 +9,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// test has the times from the callback of libquorum to the line. They decide nothing: they depend on what else the
 /// machine does.
 /// </summary>
+[Category(Lane.MoreSockets)]
 public sealed class WatchLatencyTests : CorosyncFixture
 {
     [Test]

@@ -6,6 +6,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// The commands of the pages about containers, as written. Only the compilation is not repeated: deploy/build.sh copies
 /// the static file that this process has made.
 /// </summary>
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class ContainerPagesTests : CorosyncFixture
 {
     // An image of this machine's shell, under the name of the sample's base image.

@@ -7,6 +7,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>
 /// The quorum command in sandboxes that are built like containers (tests/sandbox). A node of a cluster plays the host.
 /// </summary>
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class ContainerTests : CorosyncFixture
 {
     private const int User = 1000;

@@ -9,6 +9,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// The product needs no native library. The published output has none and imports only libc, and the command runs where
 /// the libraries of corosync cannot be loaded.
 /// </summary>
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class NoNativeLibraryTests : CorosyncFixture
 {
     // Covers every library of corosync and libqb with an empty file, in a mount namespace of its own. The native client

@@ -3,6 +3,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>Real containers with a network of their own. They reach the daemon by its socket files.</summary>
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class PodmanSocketFileTests : CorosyncFixture
 {
     // Debian's libqb keeps the sockets in /tmp. The node's /tmp is its own.

@@ -7,6 +7,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>Real containers on a node: the settings of docs/containers.md, run by podman.</summary>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
 {
     private static readonly string[] HostNetwork = ["--network=host"];

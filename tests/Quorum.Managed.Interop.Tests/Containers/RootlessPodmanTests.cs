@@ -8,6 +8,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// </summary>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
+[Category(Lane.Rare)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class RootlessPodmanTests(ClusterIpc ipc) : CorosyncFixture
 {
     private static readonly string[] Host = ["--network=host", "-v", "/dev/shm:/dev/shm"];

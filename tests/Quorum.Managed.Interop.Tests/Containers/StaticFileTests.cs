@@ -5,6 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The statically linked command where there is nothing else: no library, no /proc, no other file.</summary>
+[Category(Lane.StaticBinary)]
+[NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class StaticFileTests : CorosyncFixture
 {
     private static readonly string Root = $"/var/tmp/quorum-empty-{Environment.ProcessId}";

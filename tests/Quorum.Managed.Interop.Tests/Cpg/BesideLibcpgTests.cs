@@ -10,6 +10,7 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 [TestFixture(ClusterIpc.Socket, false)]
 [TestFixture(ClusterIpc.SharedMemory, true)]
 [TestFixture(ClusterIpc.Socket, true)]
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class BesideLibcpgTests(ClusterIpc ipc, bool simulated) : CorosyncFixture
 {
     private static readonly int[] Sizes = [0, 1, 100, 10_000, 500_000, CpgConnection.MaxMessageLength];

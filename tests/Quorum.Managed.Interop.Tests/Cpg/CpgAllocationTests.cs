@@ -7,6 +7,7 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 /// the least of some rounds counts.
 /// </summary>
 [NonParallelizable]
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class CpgAllocationTests : CorosyncFixture
 {
     private const int Messages = 200;

@@ -8,9 +8,10 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 /// Three nodes under random faults. On each a member of either library sends all the time, others join, leave and die.
 /// No two members disagree on the order, and only a ring that breaks loses messages.
 /// </summary>
-/// <remarks>QUORUM_TEST_LONG=N makes N times as many faults. QUORUM_FAULT_SEED repeats a run.</remarks>
+/// <remarks>QUORUM_LONG=N makes N times as many faults. QUORUM_FAULT_SEED repeats a run.</remarks>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class CpgFaultTests(ClusterIpc ipc) : CorosyncFixture
 {
     private const int Faults = 6;

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 /// </summary>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class HarmlessTests(ClusterIpc ipc) : CorosyncFixture
 {
     private CorosyncCluster _cluster = null!;

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 /// <summary>
 /// Processes that start while corosync keeps forming rings: nodes 1 and 2 do not see each other, and node 3 sees both.
 /// </summary>
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class JoinDuringFaultTests : CorosyncFixture
 {
     private const string Group = "starts-in-a-fault";

@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>samples/Table on a real cluster.</summary>
+[NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
 public sealed class TableSampleTests : CorosyncFixture
 {
     private const int Rows = 15;

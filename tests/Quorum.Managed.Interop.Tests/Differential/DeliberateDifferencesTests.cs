@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Differential;
 
 /// <summary>The list of deliberate differences, and how the comparison uses it.</summary>
+[NotWith(Surroundings.OtherReleases, "It needs no daemon.")]
 public sealed class DeliberateDifferencesTests
 {
     [Test]

@@ -10,6 +10,7 @@ namespace Quorum.Managed.Interop.Tests.Differential;
 /// form of Scenarios.cs. QUORUM_SCENARIOS sets the number of scenarios for each server. It defaults to 200 on the
 /// daemon over shared memory and to 150 elsewhere.
 /// </summary>
+[Category(Lane.Scenarios)]
 public sealed class GeneratedScenarioTests(ScenarioServer server) : ScenarioFixture(server)
 {
     private static readonly Gen<char> Connections = Gen.Frequency((3, Gen.Const('a')), (1, Gen.Const('b')));
@@ -57,10 +58,8 @@ public sealed class GeneratedScenarioTests(ScenarioServer server) : ScenarioFixt
     [Test]
     public async Task Both_do_the_same_in_generated_scenarios()
     {
-        string? setting = Environment.GetEnvironmentVariable("QUORUM_SCENARIOS");
-        int count = int.TryParse(setting, CultureInfo.InvariantCulture, out int wanted) ? wanted
-            : Server == ScenarioServer.DaemonSharedMemory ? 200
-            : 150;
+        int count = Rounds.Count(
+            "QUORUM_SCENARIOS", Server == ScenarioServer.DaemonSharedMemory ? 200 : 150, inLongRun: 20_000);
         int ran = 0;
         int steps = 0;
         int skipped = 0;

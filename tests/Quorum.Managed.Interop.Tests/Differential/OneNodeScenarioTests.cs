@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Differential;
 
 /// <summary>The handwritten scenarios on one node.</summary>
+[Category(Lane.Scenarios), Category(Lane.Quick)]
 public sealed class OneNodeScenarioTests(ScenarioServer server) : ScenarioFixture(server)
 {
     private static IEnumerable<string> Names => Scenarios.OneNode.Keys;

@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Differential;
 
 /// <summary>The handwritten scenarios on three nodes.</summary>
+[Category(Lane.Scenarios)]
 public sealed class ThreeNodesScenarioTests(ScenarioServer server) : ScenarioFixture(server)
 {
     private static IEnumerable<string> Names => Scenarios.ThreeNodes.Keys;

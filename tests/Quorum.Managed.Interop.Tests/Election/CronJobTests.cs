@@ -6,6 +6,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// <summary>
 /// "A cron job on one node" of docs/exec.md at corosync's own timing, with the page's line and the unit's command.
 /// </summary>
+[Category(Lane.Patient)]
+[NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
 public sealed class CronJobTests : DefaultTimingFixture
 {
     private const string NameOfPage = "cron-leader";

@@ -6,6 +6,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// The same programs with the former release and with this one, through the same faults: the short form of
 /// tests/compatibility/faults/compare.py, or all of it with QUORUM_LONG=1.
 /// </summary>
+[Category(Lane.Leaders)]
+[NotWith(Surroundings.OtherReleases, "It compares two releases of this library on one corosync.")]
 public sealed class FormerReleaseTests : CorosyncFixture
 {
     private const int NotInHistory = 3;
@@ -13,7 +15,7 @@ public sealed class FormerReleaseTests : CorosyncFixture
     [Test]
     public async Task Programs_fare_as_with_the_former_release()
     {
-        string[] form = Environment.GetEnvironmentVariable("QUORUM_LONG") == "1" ? [] : ["--short"];
+        string[] form = Rounds.IsLong ? [] : ["--short"];
         await using NodeProcess comparison = NodeProcess.Start(
             ["python3", Path.Combine(Repository.Root, "tests/compatibility/faults/compare.py"), .. form],
             [new("MSBUILDDISABLENODEREUSE", "1")],

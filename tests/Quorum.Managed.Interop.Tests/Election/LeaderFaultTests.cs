@@ -16,6 +16,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
 /// in the middle of a fault. QUORUM_LEADER_TOKEN is the <c>token</c> of corosync.conf, in milliseconds.</para>
 /// </remarks>
+[Category(Lane.Leaders)]
+[NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
 public sealed class LeaderFaultTests : CorosyncFixture
 {
     private const string RecordStart = "Three nodes, corosync's default timing, ";

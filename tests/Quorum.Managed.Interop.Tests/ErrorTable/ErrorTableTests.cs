@@ -3,6 +3,7 @@ using System.Reflection;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>docs/errors.md is complete: each message has a test that brings it about, and each test its message.</summary>
+[NotWith(Surroundings.OtherReleases, "It needs no daemon.")]
 public sealed class ErrorTableTests
 {
     [Test]

@@ -6,6 +6,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The gateway beside real daemons, through what happens to a cluster.</summary>
+[Category(Lane.Gateways)]
+[NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed partial class GatewayTests : CorosyncFixture
 {
     private string _folder = null!;

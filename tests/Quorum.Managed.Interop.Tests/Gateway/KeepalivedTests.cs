@@ -9,6 +9,8 @@ namespace Quorum.Managed.Interop.Tests;
 /// election alone would have the address on both sides of a partition. Both nodes have their leases until these end, so
 /// keepalived waits for three advertisements that are longer than that.
 /// </summary>
+[Category(Lane.Rare)]
+[NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed class KeepalivedTests : CorosyncFixture
 {
     private string _folder = null!;

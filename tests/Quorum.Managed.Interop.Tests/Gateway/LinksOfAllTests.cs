@@ -7,6 +7,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>quorum links --all, with real gateways in the nodes of a cluster.</summary>
+[Category(Lane.Gateways)]
+[NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed partial class LinksOfAllTests : CorosyncFixture
 {
     private string _folder = null!;

@@ -4,6 +4,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The metrics as Prometheus' own programs take them (Debian: prometheus).</summary>
+[Category(Lane.Gateways)]
+[NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed class PrometheusTests : CorosyncFixture
 {
     private string _folder = null!;

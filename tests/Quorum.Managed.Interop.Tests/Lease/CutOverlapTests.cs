@@ -8,9 +8,10 @@ namespace Quorum.Managed.Interop.Tests;
 /// QUORUM_WAKEUPS is the number of cuts of each kind. The overlap of a one-way cut is printed and not judged: corosync
 /// itself gives it, because a node whose sending is cut hears its predecessor's old tokens.
 /// </remarks>
+[Category(Lane.Leases)]
 public sealed class CutOverlapTests : CorosyncFixture
 {
-    private static readonly int Cuts = LeaseSettings.Number("QUORUM_WAKEUPS", 1);
+    private static readonly int Cuts = Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
 
     private static readonly LeaseLinks[] Links = LeaseSettings.List(
         "QUORUM_LINKS", LeaseLinks.Cut, LeaseLinks.SendingCut, LeaseLinks.ReceivingCut);

@@ -5,6 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The harness at corosync's own timing, and its one-way cuts.</summary>
+[Category(Lane.Rare)]
+[NotWith(Surroundings.OtherReleases, "It tests the faults that tests/cluster makes.")]
 public sealed class HarnessFaultTests : CorosyncFixture
 {
     [TestCase(2, ClusterTransport.Udpu, 3000)]

@@ -7,7 +7,7 @@ namespace Quorum.Managed.Interop.Tests;
 internal static class LeaseSettings
 {
     /// <summary>Whether the cases that take minutes are asked for.</summary>
-    public static bool IsLong => !string.IsNullOrEmpty(Read("QUORUM_LONG"));
+    public static bool IsLong => Rounds.IsLong;
 
     /// <summary>Three nodes over knet, and the cases that take minutes where QUORUM_LONG is set.</summary>
     public static IEnumerable<TestCaseData> Cases(params (int Nodes, ClusterTransport Transport)[] longRunning)

@@ -11,9 +11,10 @@ namespace Quorum.Managed.Interop.Tests;
 /// QUORUM_LEASE_FAULTS is the number of faults of each cluster, QUORUM_LEASE_SEED makes another choice of nodes and
 /// times, and QUORUM_LEASE_KINDS names the faults, for example <c>Cut,Wake</c>.
 /// </remarks>
+[Category(Lane.Leases)]
 public sealed class LeasedTests : CorosyncFixture
 {
-    private static readonly int Faults = LeaseSettings.Number("QUORUM_LEASE_FAULTS", 4);
+    private static readonly int Faults = Rounds.Count("QUORUM_LEASE_FAULTS", 4, inLongRun: 100);
 
     private static readonly int Seed = LeaseSettings.Number("QUORUM_LEASE_SEED", 1);
 

@@ -8,9 +8,10 @@ namespace Quorum.Managed.Interop.Tests;
 /// QUORUM_WAKEUPS is the number of cuts of each kind, QUORUM_STALENESS the monitors' MaxStaleness in milliseconds.
 /// Without QUORUM_LONG the kinds are those that take less than a minute.
 /// </remarks>
+[Category(Lane.Leases)]
 public sealed class QuorumDeviceTests : CorosyncFixture
 {
-    private static readonly int Cuts = LeaseSettings.Number("QUORUM_WAKEUPS", 1);
+    private static readonly int Cuts = Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
 
     private static readonly int Staleness = LeaseSettings.Number("QUORUM_STALENESS", 0);
 

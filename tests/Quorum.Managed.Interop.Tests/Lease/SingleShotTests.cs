@@ -8,6 +8,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// <c>quorum check</c>, again and again, on a node whose daemon was stopped, excluded by the others and continued. It
 /// has one look at the daemon, and must not take the daemon's old answer for a yes.
 /// </summary>
+[Category(Lane.Patient)]
 public sealed class SingleShotTests : CorosyncFixture
 {
     [TestCase(true)]

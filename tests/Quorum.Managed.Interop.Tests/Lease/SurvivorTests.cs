@@ -7,9 +7,10 @@ namespace Quorum.Managed.Interop.Tests;
 /// <remarks>
 /// QUORUM_WAKEUPS is the number of rounds; each has six events. QUORUM_SECONDS is how long nothing happens.
 /// </remarks>
+[Category(Lane.Leases)]
 public sealed class SurvivorTests : CorosyncFixture
 {
-    private static readonly int Rounds = LeaseSettings.Number("QUORUM_WAKEUPS", 1);
+    private static readonly int Rounds = TestSupport.Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
 
     private static readonly TimeSpan Peace = TimeSpan.FromSeconds(LeaseSettings.Number("QUORUM_SECONDS", 5));
 

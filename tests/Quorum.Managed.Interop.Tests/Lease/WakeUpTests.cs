@@ -16,9 +16,10 @@ namespace Quorum.Managed.Interop.Tests;
 /// QUORUM_RINGS when another ring is formed, for example <c>Before,After</c>. Every third wake-up comes after a reload
 /// that made corosync's time-outs longer, and the next one after a reload that made them shorter.
 /// </remarks>
+[Category(Lane.Leases)]
 public sealed partial class WakeUpTests : CorosyncFixture
 {
-    private static readonly int WakeUps = LeaseSettings.Number("QUORUM_WAKEUPS", 2);
+    private static readonly int WakeUps = Rounds.Count("QUORUM_WAKEUPS", 2, inLongRun: 50);
 
     private static readonly LeaseLinks[] Links = LeaseSettings.List("QUORUM_LINKS", LeaseLinks.Cut, LeaseLinks.Up);
 

@@ -8,7 +8,9 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 /// Our libquorum.so.5 is a good guest in a program that knows nothing of .NET. The cases are the functions of
 /// tests/native/libquorum_guest.c.
 /// </summary>
-/// <remarks>With QUORUM_TEST_LONG=100, the test for leaks makes 100,000 connections and a million calls.</remarks>
+/// <remarks>With QUORUM_LONG=100, the test for leaks makes 100,000 connections and a million calls.</remarks>
+[Category(Lane.Libquorum)]
+[NotWith(Surroundings.OtherReleases, "It tests how the library behaves in its process, not the daemon.")]
 public sealed class LibquorumGuestTests : CorosyncFixture
 {
     private const int User = 1234;

@@ -8,6 +8,8 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 /// The long form is tests/pacemaker/faults.py with PACEMAKER_LIBQUORUM.
 /// </summary>
 [Category("Corosync")]
+[Category(Lane.Libquorum)]
+[NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class LibquorumPacemakerTests
 {
     [Test]

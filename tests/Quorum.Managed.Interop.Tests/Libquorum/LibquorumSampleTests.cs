@@ -3,6 +3,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Libquorum;
 
 /// <summary>The commands of samples/Libquorum, as written. Only the library is not compiled again.</summary>
+[Category(Lane.Libquorum)]
+[NotWith(Surroundings.OtherReleases, "It compares with this machine's libquorum and its programs.")]
 public sealed class LibquorumSampleTests : CorosyncFixture
 {
     private const string Sample = "samples/Libquorum/";

@@ -7,6 +7,8 @@ using static Quorum.Managed.Interop.Tests.Libquorum.LibquorumFiles;
 namespace Quorum.Managed.Interop.Tests.Libquorum;
 
 /// <summary>Unchanged programs print the same with our libquorum.so.5 as with corosync's.</summary>
+[Category(Lane.Libquorum)]
+[NotWith(Surroundings.OtherReleases, "It compares with this machine's libquorum and its programs.")]
 public sealed partial class LibquorumTests : CorosyncFixture
 {
     private static readonly ClusterIpc[] Transports = [ClusterIpc.SharedMemory, ClusterIpc.Socket];

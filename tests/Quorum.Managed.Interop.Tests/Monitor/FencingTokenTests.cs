@@ -4,6 +4,7 @@ namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The fencing tokens of all nodes of a real cluster under random faults, restarts among them.</summary>
 /// <remarks>QUORUM_TOKEN_FAULTS is the number of faults, QUORUM_TOKEN_SEED repeats a run.</remarks>
+[Category(Lane.Votes)]
 public sealed class FencingTokenTests : CorosyncFixture
 {
     private static readonly int Faults = LeaseSettings.Number("QUORUM_TOKEN_FAULTS", 8);

@@ -6,6 +6,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The monitor with real daemons that die, hang and come back.</summary>
+[Category(Lane.Commands), Category(Lane.Quick), Category(Lane.MoreSockets)]
 public sealed class MonitorClusterTests : CorosyncFixture
 {
     // Below twice the token time-out of 500 ms, and above the 600 ms of its consensus.

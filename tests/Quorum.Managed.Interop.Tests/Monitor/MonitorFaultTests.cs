@@ -6,6 +6,7 @@ namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>A monitor on every node of a real cluster under random faults.</summary>
 /// <remarks>QUORUM_FAULTS is the number of faults. QUORUM_FAULT_SEED repeats a run.</remarks>
+[Category(Lane.Quiet)]
 public sealed class MonitorFaultTests : CorosyncFixture
 {
     private static readonly TimeSpan CallbackMargin = TimeSpan.FromMilliseconds(50);
@@ -21,7 +22,7 @@ public sealed class MonitorFaultTests : CorosyncFixture
     [Test]
     public async Task Random_faults_never_make_two_partitions_quorate_and_after_each_repair_all_agree()
     {
-        int faults = Number("QUORUM_FAULTS", 15);
+        int faults = Rounds.Count("QUORUM_FAULTS", 15, inLongRun: 1000);
         int seed = Number("QUORUM_FAULT_SEED", Environment.TickCount);
         MonitorTimeline timeline = new();
         DateTimeOffset start = DateTimeOffset.UtcNow;

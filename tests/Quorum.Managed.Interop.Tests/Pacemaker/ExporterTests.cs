@@ -11,6 +11,8 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// left out here.
 /// </summary>
 [Category("Corosync")]
+[Category(Lane.Gateways)]
+[NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed partial class ExporterTests
 {
     private const string Fetch =

@@ -8,6 +8,8 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// </summary>
 [Category("Corosync")]
 [NonParallelizable]
+[Category(Lane.Patient)]
+[NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class PacemakerAgentTests
 {
     private const string Key = "quorum_managed.leader.billing";

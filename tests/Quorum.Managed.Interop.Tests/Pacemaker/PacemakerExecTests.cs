@@ -4,6 +4,8 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 
 /// <summary><c>quorum exec --pacemaker</c> beside a real Pacemaker.</summary>
 [Category("Corosync")]
+[Category(Lane.Patient), Category(Lane.Pacemaker3)]
+[NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class PacemakerExecTests
 {
     private const string Work = "trap 'echo term; exit' TERM; echo start; while :; do sleep 0.1; done";

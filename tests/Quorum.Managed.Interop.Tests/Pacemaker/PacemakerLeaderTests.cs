@@ -8,8 +8,10 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// A leader that a real Pacemaker names, under faults: <c>tests/pacemaker/faults.py</c>. Two nodes never lead at once,
 /// and the fencing token never goes back.
 /// </summary>
-/// <remarks>QUORUM_TEST_LONG=N makes N times as many faults, of kinds chosen at random.</remarks>
+/// <remarks>QUORUM_LONG=N makes N times as many faults, of kinds chosen at random.</remarks>
 [Category("Corosync")]
+[Category(Lane.Leaders), Category(Lane.Pacemaker3)]
+[NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class PacemakerLeaderTests
 {
     // One of a move, of a cut that fencing ends, of a program that goes on when it must stop, and of two resources with one

@@ -8,8 +8,11 @@ namespace Quorum.Managed.Interop.Tests.ServicesBesideNative;
 [TestFixture(ClusterIpc.Socket, 1)]
 [TestFixture(ClusterIpc.SharedMemory, 3)]
 [TestFixture(ClusterIpc.Socket, 3)]
+[Category(Lane.Scenarios)]
 public sealed class ServiceScenarioTests(ClusterIpc ipc, int nodes) : ServiceScenarioFixture
 {
+    private const string NoTrackStop = "corosync 3.1.2 never answers cfg's TRACKSTOP, so libcfg waits forever.";
+
     private static readonly Gen<string> Steps = Gen.OneOf(
         Gen.Int[0, 4].Select(static node => $"info {node}"),
         Gen.Select(Gen.Int[0, 9], Gen.Int[0, 3], static (flags, context) => $"votes-track {flags} {context}"),
@@ -37,12 +40,20 @@ public sealed class ServiceScenarioTests(ClusterIpc ipc, int nodes) : ServiceSce
         DefaultTiming = true,
     };
 
-    private static IEnumerable<string> Names => ServiceScenarios.Any.Keys;
+    private static IEnumerable<string> Names => ServiceScenarios.Any.Keys.Except(NamesThatStopCfg);
+
+    private static IEnumerable<string> NamesThatStopCfg => ServiceScenarios.Any.Keys
+        .Where(static name => ServiceScenarios.Any[name].Contains("cfg-stop", StringComparison.Ordinal));
 
     [TestCaseSource(nameof(Names))]
     public Task Both_sides_do_the_same(string name) => PlayAsync(ServiceScenarios.Any[name]);
 
+    [TestCaseSource(nameof(NamesThatStopCfg))]
+    [NotWith(Surroundings.Bullseye, NoTrackStop)]
+    public Task Both_sides_do_the_same_when_cfg_stops_tracking(string name) => PlayAsync(ServiceScenarios.Any[name]);
+
     [Test]
+    [NotWith(Surroundings.Bullseye, NoTrackStop)]
     public async Task Both_sides_do_the_same_in_generated_scenarios() =>
         await Generated.SampleAsync(PlayAsync, iter: 30, threads: 1);
 

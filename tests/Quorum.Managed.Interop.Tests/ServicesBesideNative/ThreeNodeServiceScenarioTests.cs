@@ -5,6 +5,7 @@ namespace Quorum.Managed.Interop.Tests.ServicesBesideNative;
 /// <summary>As <see cref="ServiceScenarioTests"/>, the scenarios that need three nodes.</summary>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
+[Category(Lane.Scenarios)]
 public sealed class ThreeNodeServiceScenarioTests(ClusterIpc ipc) : ServiceScenarioFixture
 {
     private protected override CorosyncClusterOptions ClusterOptions =>

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// A client that stops, or is killed, between two instructions while it sends a request. tests/native/step.c stops the
 /// statically linked command there. Other clients ask the daemon meanwhile.
 /// </summary>
+[Category(Lane.StaticBinary)]
 public sealed class FrozenClientTests : CorosyncFixture
 {
     // A status asks at least this often.
@@ -18,8 +19,7 @@ public sealed class FrozenClientTests : CorosyncFixture
     private const double Goal = 20;
 
     // The points of each transport.
-    private static readonly int Points = int.Parse(
-        Environment.GetEnvironmentVariable("QUORUM_STEPS") ?? "30", CultureInfo.InvariantCulture);
+    private static readonly int Points = Rounds.Count("QUORUM_STEPS", 30, inLongRun: 500);
 
     private readonly List<double> _asks = [];
     private readonly List<double> _connects = [];

@@ -1,0 +1,99 @@
+namespace Quorum.Managed;
+
+/// <summary>
+/// The categories by which tests/run.sh selects tests, as <c>dotnet test --filter Category=Leases</c> does. A test
+/// needs none: it then runs in CI, and a test of Interop.Tests also runs with other releases of corosync.
+/// </summary>
+internal static class Lane
+{
+    // When a test runs.
+
+    /// <summary>Left out of the quick run, because it starts many programs, makes load or needs a cluster.</summary>
+    public const string Slow = nameof(Slow);
+
+    /// <summary>In the quick run, although its project or its base class is <see cref="Slow"/>.</summary>
+    public const string Quick = nameof(Quick);
+
+    /// <summary>Only <c>tests/run.sh --all</c> runs it.</summary>
+    public const string Rare = nameof(Rare);
+
+    // Parts of Interop.Tests that run side by side, each in a process of its own.
+
+    /// <summary>The monitor and its lease at corosync's own timing.</summary>
+    public const string Leases = nameof(Leases);
+
+    /// <summary>Leaders under faults.</summary>
+    public const string Leaders = nameof(Leaders);
+
+    /// <summary>The arithmetic of votes, beside clusters with each option of votequorum.</summary>
+    public const string Votes = nameof(Votes);
+
+    /// <summary>The command while it waits for the timeouts of corosync or Pacemaker.</summary>
+    public const string Patient = nameof(Patient);
+
+    /// <summary>The command and the monitor beside corosync's own tools.</summary>
+    public const string Commands = nameof(Commands);
+
+    /// <summary>Scenarios beside corosync's own libraries.</summary>
+    public const string Scenarios = nameof(Scenarios);
+
+    /// <summary>The gateway on clusters.</summary>
+    public const string Gateways = nameof(Gateways);
+
+    /// <summary>Needs our libquorum.so.5, which it builds.</summary>
+    public const string Libquorum = nameof(Libquorum);
+
+    /// <summary>Needs the static binary of the command.</summary>
+    public const string StaticBinary = nameof(StaticBinary);
+
+    /// <summary>Runs after all others, because it judges times or keeps the machine busy.</summary>
+    public const string Quiet = nameof(Quiet);
+
+    // Parts of Architecture.Tests.
+
+    /// <summary>Compiles with Native AOT, or needs programs that were compiled that way.</summary>
+    public const string NativeAot = nameof(NativeAot);
+
+    /// <summary>Builds the site.</summary>
+    public const string Site = nameof(Site);
+
+    // Tests that run a second time, in other surroundings.
+
+    /// <summary>Runs in CI over sockets too. Its clusters take their transport from QUORUM_TEST_IPC.</summary>
+    public const string Sockets = nameof(Sockets);
+
+    /// <summary>As <see cref="Sockets"/>, but only <c>--all</c> runs it over sockets.</summary>
+    public const string MoreSockets = nameof(MoreSockets);
+
+    /// <summary>Also runs with the program on .NET, because it depends on how .NET starts and takes signals.</summary>
+    public const string Dotnet = nameof(Dotnet);
+
+    /// <summary><c>--all</c> also runs it with Pacemaker 3.</summary>
+    public const string Pacemaker3 = nameof(Pacemaker3);
+
+    /// <summary><c>--all</c> also runs it with corosync for arm64, under qemu-user.</summary>
+    public const string Arm64 = nameof(Arm64);
+}
+
+/// <summary>Surroundings in which <c>tests/run.sh --all</c> repeats tests.</summary>
+internal enum Surroundings
+{
+    /// <summary>The corosync of Debian bullseye, trixie and sid.</summary>
+    OtherReleases,
+
+    /// <summary>The corosync of Debian bullseye, 3.1.2.</summary>
+    Bullseye,
+
+    /// <summary>The static binary for arm64, under qemu-user.</summary>
+    Arm64Binary,
+}
+
+/// <summary>Keeps a test out of some surroundings, and says why. It gives a category like NotWithBullseye.</summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]
+internal sealed class NotWithAttribute(Surroundings surroundings, string reason)
+    : CategoryAttribute($"NotWith{surroundings}")
+{
+    public Surroundings Surroundings { get; } = surroundings;
+
+    public string Reason { get; } = reason;
+}
