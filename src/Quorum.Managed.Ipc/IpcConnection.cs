@@ -103,15 +103,6 @@ public sealed class IpcConnection : IDisposable
         }
     }
 
-    // For a caller that does more than connect, and has one deadline for everything. The deadline can pass before the
-    // options' ConnectTimeout has.
-    internal static IpcConnection Connect(IpcConnectionOptions options, Deadline deadline) =>
-        new IpcConnector(options, deadline).Connect();
-
-    internal static ValueTask<IpcConnection> ConnectAsync(
-        IpcConnectionOptions options, Deadline deadline, CancellationToken cancellationToken) =>
-        new IpcConnector(options, deadline).ConnectAsync(cancellationToken);
-
     /// <summary>Connects, and waits on this thread until the connection is made.</summary>
     /// <param name="options">How to connect.</param>
     /// <returns>The connection.</returns>
@@ -120,7 +111,8 @@ public sealed class IpcConnection : IDisposable
     /// </exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public static IpcConnection Connect(IpcConnectionOptions options) =>
-        Connect(options, Deadline.After(options.ConnectTimeout));
+        new IpcConnector(options, Deadline.After(options.ConnectTimeout))
+            .ConnectAsync(blocking: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
     /// <summary>Connects.</summary>
     /// <param name="options">How to connect.</param>
@@ -133,7 +125,8 @@ public sealed class IpcConnection : IDisposable
     /// <exception cref="OperationCanceledException">The attempt was cancelled.</exception>
     public static ValueTask<IpcConnection> ConnectAsync(
         IpcConnectionOptions options, CancellationToken cancellationToken = default) =>
-        ConnectAsync(options, Deadline.After(options.ConnectTimeout), cancellationToken);
+        new IpcConnector(options, Deadline.After(options.ConnectTimeout))
+            .ConnectAsync(blocking: false, cancellationToken);
 
     /// <summary>Sends a request and waits on this thread for the response.</summary>
     /// <param name="request">The whole message.</param>

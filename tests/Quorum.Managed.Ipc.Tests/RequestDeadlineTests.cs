@@ -63,14 +63,13 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
     }
 
     [Test]
-    public void Connect_ends_at_a_deadline_that_comes_before_its_timeout()
+    public void Connect_ends_at_a_deadline_that_comes_before_its_timeout([Values] bool blocking)
     {
         using RawDaemon silent = new();
         IpcConnectionOptions options =
             Options with { Addresses = [IpcAddress.Abstract(silent.Name)], ConnectTimeout = TimeSpan.FromSeconds(7) };
-        IpcException e = Assert.Throws<IpcException>(() => IpcConnection.Connect(options, default))!;
-        Assert.That(e.Message, Does.Contain("within 7 s"));
-        e = Assert.ThrowsAsync<IpcException>(() => IpcConnection.ConnectAsync(options, default, default).AsTask())!;
+        IpcException e = Assert.ThrowsAsync<IpcException>(
+            () => new IpcConnector(options, default).ConnectAsync(blocking, CancellationToken.None).AsTask())!;
         Assert.That(e.Message, Does.Contain("within 7 s"));
     }
 }

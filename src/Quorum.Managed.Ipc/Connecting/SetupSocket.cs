@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc.Interop;
@@ -58,10 +59,7 @@ internal sealed class SetupSocket : IDisposable
     {
         Span<byte> raw = stackalloc byte[12];
         _ = socket.GetRawSocketOption(SolSocket, SoPeerCred, raw);
-        return new PeerCredentials(
-            MemoryMarshal.Read<int>(raw),
-            MemoryMarshal.Read<uint>(raw[4..]),
-            MemoryMarshal.Read<uint>(raw[8..]));
+        return MemoryMarshal.Read<PeerCredentials>(raw);
     }
 
     // The address that the listener bound, which may differ from the address that was connected to. Null if the
@@ -82,6 +80,24 @@ internal sealed class SetupSocket : IDisposable
         {
             throw new SocketException(-sent);
         }
+    }
+
+    // Moves what has arrived of the daemon's answer into the pipe. Returns false if nothing has arrived. The pipe
+    // has no limit, so its flush ends at once.
+    public bool TryReceiveAnswer(PipeWriter answer, int missing)
+    {
+        int length = SocketCalls.ReceiveStream(Handle, answer.GetSpan(missing)[..missing], peek: false);
+        answer.Advance(length switch
+        {
+            > 0 => length,
+            -Errno.EAGAIN => 0,
+            0 => throw new EndOfStreamException(
+                $"The daemon closed the connection after {ConnectResponse.Size - missing} of {ConnectResponse.Size} "
+                + "bytes of its answer."),
+            _ => throw new SocketException(-length),
+        });
+        _ = answer.FlushAsync().AsTask();
+        return length > 0;
     }
 
     // Sends the bytes in one piece: the daemon sees all of them or none. Returns false when it has gone away.

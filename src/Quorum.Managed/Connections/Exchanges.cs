@@ -8,9 +8,8 @@ namespace Quorum.Managed;
 internal static class Exchanges
 {
     public static ValueTask<IpcConnection> ConnectAsync(
-        CorosyncConnectionOptions options, string service, Deadline deadline, CallMode mode) => mode.IsBlocking
-            ? new(IpcConnection.Connect(options.ToIpc(service), deadline))
-            : IpcConnection.ConnectAsync(options.ToIpc(service), deadline, mode.Token);
+        CorosyncConnectionOptions options, string service, Deadline deadline, CallMode mode) =>
+        new IpcConnector(options.ToIpc(service), deadline).ConnectAsync(mode.IsBlocking, mode.Token);
 
     // Sends a request and returns the answer, whatever its error. Ends at the deadline. The timeout is only used in
     // error messages: it is the limit of the whole call to which this request belongs.
