@@ -45,7 +45,7 @@ internal sealed class CpgEvents(CpgConnection connection, CpgMembership membersh
             }
 
             callbacks?.MessageReceived?.Invoke(
-                connection, new CpgMessageEvent(part.Group, part.NodeId, part.ProcessId, whole.WrittenSpan));
+                connection, new CpgMessageEvent(part.Group, part.NodeId, part.ProcessId, whole));
         }
         else
         {
@@ -83,7 +83,7 @@ internal sealed class CpgEvents(CpgConnection connection, CpgMembership membersh
 
         return id == CpgFragmentEvent.Id && connection.Read<CpgFragmentEvent>(message) is var part
             && _fragments.Add(part) is { } whole
-                ? new CpgMessage(new(part.NodeId, part.ProcessId), whole.WrittenMemory)
+                ? new CpgMessage(new(part.NodeId, part.ProcessId), whole)
                 : null;
     }
 
