@@ -1,4 +1,6 @@
 using System.IO.Compression;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using System.Xml.Linq;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
@@ -31,6 +33,9 @@ public sealed class PackageTests
         """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+
+    // The kind of custom debug information that holds a source file. Portable PDB specification.
+    private static readonly Guid EmbeddedSource = new("0E8A571B-6926-466E-B4AD-8AB04611F5FE");
 
     private static IEnumerable<string> Ids => PackageFeed.Ids;
 
@@ -153,12 +158,38 @@ public sealed class PackageTests
             ["dotnet", Path.Combine(project, "out/Reader.dll")],
             [new("QUORUM_ENDPOINT", simulator.Endpoint)],
             keepOutput: true);
-        await program.ReadUntilAsync(static line => line.EndsWith("may act", StringComparison.Ordinal), Patience);
+        await program.ReadUntilAsync(static line => line == "quorate now: True", Patience);
+        await ReadAsync("QuorumChanged { Quorate = True");
         simulator.Cluster.Partition([1], [2, 3]);
-        await program.ReadUntilAsync(
-            static line => line.StartsWith("inquorate", StringComparison.Ordinal), Patience);
+        await ReadAsync("QuorumChanged { Quorate = False");
         simulator.Cluster.Heal();
-        await program.ReadUntilAsync(static line => line.StartsWith("step 1:", StringComparison.Ordinal), Patience);
+        await ReadAsync("QuorumChanged { Quorate = True");
+
+        Task ReadAsync(string start) =>
+            program.ReadUntilAsync(line => line.StartsWith(start, StringComparison.Ordinal), Patience);
+    }
+
+    // A debugger looks for symbols in the assembly and beside it, and NuGet puts none there.
+    [Test]
+    public async Task Library_from_the_script_has_its_symbols_and_sources_in_the_assembly()
+    {
+        const string Id = "Quorum.Managed.Protocol";
+        string folder = Path.Combine(PackageFeed.Folder, "by-script");
+        await using NodeProcess pack = NodeProcess.Start(
+            ["bash", Path.Combine(Repository.Root, "deploy/pack.sh"), folder, Id],
+            [new("MSBUILDDISABLENODEREUSE", "1"), new("RunAnalyzers", "false")],
+            keepOutput: true);
+        CommandResult result = await pack.WaitAsync(Wait.BuildBound);
+        Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
+        await ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(folder).Single(), folder);
+        using PEReader assembly = new(File.OpenRead(Path.Combine(folder, $"lib/net10.0/{Id}.dll")));
+        using MetadataReaderProvider symbols = assembly.ReadEmbeddedPortablePdbDebugDirectoryData(
+            assembly.ReadDebugDirectory().Single(
+                static entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb));
+        MetadataReader reader = symbols.GetMetadataReader();
+        int sources = reader.CustomDebugInformation.Select(reader.GetCustomDebugInformation)
+            .Count(each => reader.GetGuid(each.Kind) == EmbeddedSource);
+        Assert.That(sources, Is.GreaterThan(10).And.EqualTo(reader.Documents.Count));
     }
 
     // The highest version of all sources wins otherwise, and anybody can publish one.

@@ -13,6 +13,24 @@ public sealed class SampleCopyTests
 {
     private const string Guide = "docs/getting-started.md";
 
+    // podman with a store of its own, and with this machine's C library under the name of the sample's base image. Root
+    // in a container may not raise its limits, and podman would by default.
+    private const string Podman =
+        """
+        set -e
+        cd "$0"
+        podman() {
+            most=$(cat /proc/sys/kernel/pid_max)
+            [[ $1 != run ]] || set -- run --pull=never --ulimit "nofile=$(ulimit -Hn)" --ulimit "nproc=$most" "${@:2}"
+            command podman --root "$0/store" --runroot /run/sample --network-config-dir "$0/networks" \
+                --storage-driver vfs --runtime runc --log-level=fatal "$@"
+        }
+        mkdir base
+        cp --parents -L $(ldd out/Callbacks | grep -o '/[^ ]*') base
+        tar -C base -c . | podman import - docker.io/library/debian:stable-slim >/dev/null
+
+        """;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private static readonly string Copies = Path.Combine(PackageFeed.Folder, "copies");
@@ -63,6 +81,57 @@ public sealed class SampleCopyTests
             line => line.Contains(text, StringComparison.Ordinal), Patience);
     }
 
+    [Test]
+    public async Task Monitor_of_the_readme_starts_its_work_again_when_quorum_is_back()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", ProgramOf("Monitor")],
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
+            keepOutput: true);
+        await ReadAsync("step 1: this node may act");
+        simulator.Cluster.Partition([1], [2, 3]);
+        await ReadAsync("inquorate");
+        simulator.Cluster.Heal();
+        await ReadAsync("step 1:");
+
+        Task ReadAsync(string start) =>
+            program.ReadUntilAsync(line => line.StartsWith(start, StringComparison.Ordinal), Patience);
+    }
+
+    // The commands of its page, as written, in a node of a real cluster, which has a /run of its own.
+    [Test]
+    [Category("Corosync")]
+    public async Task Program_of_the_man_page_follows_quorum_in_an_image_with_only_the_C_library()
+    {
+        string[] programs = ["podman", "runc", "gcc"];
+        string? missing = programs.FirstOrDefault(static each => !Corosync.IsInstalled(each));
+        Requirement.Check(missing is null ? null : $"{missing} is not installed", Assert.Ignore, Assert.Fail);
+        Corosync.Require(Assert.Ignore, Assert.Fail);
+        const string Page = "samples/Callbacks/README.md";
+        string folder = Path.Combine(Copies, "Callbacks");
+        await PackageFeed.RunLineAsync(Page, "    dotnet publish", folder);
+        string[] commands =
+        [
+            .. PackageFeed.Read(Page).Split('\n')
+                .Where(static line => line.StartsWith("    podman ", StringComparison.Ordinal)),
+        ];
+        Assert.That(PackageFeed.Read("README.md"), Does.Contain(commands[^1].Trim()));
+
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });
+        await using NodeProcess image =
+            cluster.Node(1).Start("bash", "-c", Podman + string.Join('\n', commands), folder);
+        await ReadAsync("quorate True");
+        await cluster.PartitionAsync("1", "2");
+        await ReadAsync("members [1], joined [], left [2]");
+        await ReadAsync("quorate False");
+        await cluster.KillAsync(1);
+        Assert.That((await image.WaitAsync(Patience)).Error, Does.Contain("Library: The daemon closed"));
+
+        Task ReadAsync(string end) =>
+            image.ReadUntilAsync(line => line.EndsWith(end, StringComparison.Ordinal), Patience);
+    }
+
     // corosync's end ends the program, as a dispatch in C ends.
     [Test]
     public async Task Program_of_the_man_page_prints_both_callbacks_with_its_context_until_the_daemon_ends()
@@ -92,7 +161,6 @@ public sealed class SampleCopyTests
 
     // A lease would take long on a busy machine: the worker and the leader only have to start.
     [TestCase("Leader", "Application started")]
-    [TestCase("Monitor", "step 1: this node may act")]
     [TestCase("Quickstart", "quorate now: True")]
     [TestCase("Web", "Now listening on", "--urls=http://127.0.0.1:0")]
     [TestCase("Worker", "Application started")]
