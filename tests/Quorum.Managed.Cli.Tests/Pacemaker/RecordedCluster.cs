@@ -43,13 +43,9 @@ internal sealed class RecordedCluster : IAsyncDisposable
         await _controller.JoinAsync("crmd\0");
     }
 
-    // On a busy machine the command can take the first two notifications of a connection for a change of membership.
-    public Task<CommandResult> RunAsync(string command) => GrowingLimit.RunAsync(
-        TimeSpan.FromSeconds(30),
-        limit => CommandProcess.EndAsync(CommandProcess.StartUnder(
-            ["env", $"PATH={_pacemaker.SearchPath.Value}"],
-            [.. command.Split(' '), "--timeout", $"{4 * limit.TotalSeconds}s", "--endpoint", Corosync.Endpoint])),
-        static result => !result.Error.Contains("the membership is changing", StringComparison.Ordinal));
+    public Task<CommandResult> RunAsync(string command) => CommandProcess.EndAsync(CommandProcess.StartUnder(
+        ["env", $"PATH={_pacemaker.SearchPath.Value}"],
+        [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
 
     public async ValueTask DisposeAsync()
     {
