@@ -185,11 +185,15 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     }
 
     /// <inheritdoc cref="Dispose()"/>
-    /// <returns>A completed task.</returns>
+    /// <returns>
+    /// Completes at once, except after a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has timed out. Then
+    /// it waits up to 5 s until corosync has taken the join back, so that the process can end without leaving a dead
+    /// member in the group.
+    /// </returns>
     public ValueTask DisposeAsync()
     {
         Dispose();
-        return ValueTask.CompletedTask;
+        return WaitUntilClosedAsync();
     }
 
     // Sends a request and returns the answer. Throws if the daemon refuses the request.
@@ -269,6 +273,8 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
 
     // Also ends the daemon's side of the connection.
     private protected virtual void Close() => Ipc.Dispose();
+
+    private protected virtual ValueTask WaitUntilClosedAsync() => ValueTask.CompletedTask;
 
     // Sends the first requests that the service needs.
     private protected virtual ValueTask StartAsync(Deadline deadline, CallMode mode) => ValueTask.CompletedTask;

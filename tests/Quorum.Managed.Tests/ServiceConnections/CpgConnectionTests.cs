@@ -63,6 +63,41 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         LetLeave(peer);
     }
 
+    // A process that exits before that leaves a dead member in the group.
+    [Test]
+    public async Task DisposeAsync_after_a_join_that_was_given_up_waits_for_its_end()
+    {
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<RawPeer> served = ServeUntilEndAsync(asked);
+        using CpgConnection connection = await ConnectAsync();
+        using CancellationTokenSource cancellation = new();
+        Task join = connection.JoinAsync("awaited-end", cancellation.Token).AsTask();
+        await Wait.ForAsync(asked.Task);
+        await cancellation.CancelAsync();
+        await join.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        Task disposing = connection.DisposeAsync().AsTask();
+        bool hasWaited = !disposing.IsCompleted;
+        LetLeave(await served);
+        await Wait.ForAsync(disposing);
+        Assert.That(hasWaited);
+    }
+
+    // LeaderElection.DisposeAsync waits for such a join.
+    [Test]
+    public async Task Cancelled_join_of_an_election_ends_after_its_limit_if_the_daemon_never_confirms_the_end()
+    {
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<RawPeer> served = ServeUntilEndAsync(asked);
+        ElectionConnector connector = new(WithLimits(new CorosyncConnectionOptions()), TimeProvider.System);
+        using CancellationTokenSource cancellation = new();
+        Task join = connector.JoinAsync("silent-end", static _ => { }, cancellation.Token);
+        await Wait.ForAsync(asked.Task);
+        await cancellation.CancelAsync();
+        Assert.That(async () => await Wait.ForAsync(join), Throws.InstanceOf<OperationCanceledException>());
+        LetLeave(await served);
+    }
+
     [Test]
     public async Task End_of_a_join_that_was_given_up_is_asked_again_until_the_daemon_takes_it()
     {
