@@ -10,29 +10,26 @@ internal sealed class ElectionLease : IAsyncDisposable
         "let Pacemaker choose the leader: add an ocf:quorum:leader resource, and use LeaderSource.Pacemaker";
 
     private static readonly Lock Gate = new();
-    private static readonly Dictionary<(CorosyncConnectionOptions, TimeProvider?), (QuorumMonitor Monitor, int Users)>
-        Monitors = [];
+    private static readonly Dictionary<Key, (QuorumMonitor Monitor, int Users)> Monitors = [];
 
-    private readonly (CorosyncConnectionOptions, TimeProvider?) _key;
+    private readonly Key _key;
     private readonly QuorumMonitor _monitor;
     private int _isDisposed;
 
     public ElectionLease(CorosyncConnectionOptions connection, TimeProvider time)
     {
-        _key = (connection, time is MonitorClock ? null : time);
+        QuorumConnectionOptions options = ServiceOptions.Of<QuorumConnectionOptions>(connection);
+        _key = new Key(
+            options with { AdditionalTrustedUids = [] },
+            string.Join(',', options.AdditionalTrustedUids.Distinct().Order()),
+            time is MonitorClock ? null : time);
         lock (Gate)
         {
             (QuorumMonitor? monitor, int users) = Monitors.GetValueOrDefault(_key);
             if (monitor is null)
             {
                 monitor = new QuorumMonitor(
-                    new()
-                    {
-                        Name = "election",
-                        Assurance = QuorumAssurance.Leased,
-                        Connection = ServiceOptions.Of<QuorumConnectionOptions>(connection),
-                    },
-                    time);
+                    new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options }, time);
                 monitor.Start();
             }
 
@@ -108,4 +105,7 @@ internal sealed class ElectionLease : IAsyncDisposable
 
     public static QuorumException Refuse(string why) =>
         new(CorosyncError.NotSupported, 0, Ipc.IpcStage.Request, $"{why}.");
+
+    // The uids are a text of their own, because options compare lists by reference, and each election has its own list.
+    private readonly record struct Key(QuorumConnectionOptions Connection, string TrustedUids, TimeProvider? Time);
 }

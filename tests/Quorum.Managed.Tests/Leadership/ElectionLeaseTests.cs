@@ -1,0 +1,51 @@
+using System.Diagnostics.Metrics;
+
+namespace Quorum.Managed.Tests;
+
+[NonParallelizable]
+public sealed class ElectionLeaseTests
+{
+    // A host makes a new list of uids for each election, even an empty one.
+    [TestCase(new uint[0], new uint[0], ExpectedResult = 1)]
+    [TestCase(new uint[] { 7, 8 }, new uint[] { 8, 7 }, ExpectedResult = 1)]
+    [TestCase(new uint[] { 7 }, new uint[] { 7, 8 }, ExpectedResult = 2)]
+    public async Task<int> Elections_share_a_monitor_if_they_trust_the_same_users(uint[] first, uint[] second)
+    {
+        string endpoint = "abstract:quorum-test-" + Guid.NewGuid().ToString("N");
+        HashSet<object?> before = Monitors();
+        await using ElectionLease one = new(Options(first), new MonitorClock());
+        await using ElectionLease other = new(Options(second), new MonitorClock());
+        return Monitors().Except(before).Count();
+
+        CorosyncConnectionOptions Options(uint[] uids) =>
+            new() { Endpoint = QuorumEndpoint.Parse(endpoint), AdditionalTrustedUids = new List<uint>(uids) };
+    }
+
+    // The monitors of elections, as the metrics list them.
+    private static HashSet<object?> Monitors()
+    {
+        HashSet<object?> instances = [];
+        using MeterListener listener = new();
+        listener.InstrumentPublished = static (instrument, self) =>
+        {
+            if (instrument.Name is "quorum.monitor.state")
+            {
+                self.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<int>((_, _, tags, _) => Add(tags));
+        listener.SetMeasurementEventCallback<long>((_, _, tags, _) => Add(tags));
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return instances;
+
+        void Add(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        {
+            Dictionary<string, object?> named = new(tags.ToArray());
+            if (named["quorum.monitor.name"] is "election")
+            {
+                _ = instances.Add(named["quorum.monitor.instance"]);
+            }
+        }
+    }
+}
