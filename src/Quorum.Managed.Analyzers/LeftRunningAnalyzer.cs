@@ -7,7 +7,7 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Quorum.Managed.Analyzers;
 
 /// <summary>
-/// QM0003: the last thing that work does is to start something, such as a timer or a consumer of messages. The work
+/// QM0004: the last thing that work does is to start something, such as a timer or a consumer of messages. The work
 /// has then finished, and what it has started runs without the lead or without quorum.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
@@ -33,9 +33,31 @@ public sealed class LeftRunningAnalyzer : DiagnosticAnalyzer
         {
             if (LastStep(work.Body) is { } last && Starts(last))
             {
-                context.ReportDiagnostic(Diagnostic.Create(Rules.LeftRunning, last.Syntax.GetLocation()));
+                Report(context, last.Syntax.GetLocation());
             }
         }
+    }
+
+    // QM0003 was another rule in 0.1.0, and then for a while this one. Whoever has silenced it may have meant either.
+    // So they get a suggestion, which no setting for all rules can turn into an error, until they name QM0004.
+    private static void Report(OperationAnalysisContext context, Location place)
+    {
+        DiagnosticDescriptor rule = Rules.LeftRunning;
+        bool isSuggestion = Configured(rule.Id, DiagnosticSeverity.Hidden) == DiagnosticSeverity.Hidden
+            && !(Configured("QM0003", rule.DefaultSeverity) >= Configured(rule.Id, rule.DefaultSeverity));
+        context.ReportDiagnostic(isSuggestion
+            ? As(rule.Id, DiagnosticSeverity.Info, WellKnownDiagnosticTags.NotConfigurable)
+            : Diagnostic.Create(rule, place));
+
+        // What the user's settings, pragmas and attributes make of such a diagnostic here; null if they silence it.
+        DiagnosticSeverity? Configured(string id, DiagnosticSeverity severity) => CompilationWithAnalyzers
+            .GetEffectiveDiagnostics(new[] { As(id, severity) }, context.Compilation)
+            .FirstOrDefault(static each => !each.IsSuppressed)?.Severity;
+
+        Diagnostic As(string id, DiagnosticSeverity severity, params string[] tags) => Diagnostic.Create(
+            new DiagnosticDescriptor(
+                id, rule.Title, rule.MessageFormat, rule.Category, severity, true, null, rule.HelpLinkUri, tags),
+            place);
     }
 
     // The last thing that the code does, apart from what certainly neither waits nor stops anything.

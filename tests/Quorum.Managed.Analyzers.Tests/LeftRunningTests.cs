@@ -1,6 +1,6 @@
 namespace Quorum.Managed.Analyzers.Tests;
 
-/// <summary>QM0003 on work that starts something and returns, and on work that is right. «» marks a warning.</summary>
+/// <summary>QM0004 on work that starts something and returns, and on work that is right. «» marks a warning.</summary>
 public sealed class LeftRunningTests
 {
     private const string Members = """
