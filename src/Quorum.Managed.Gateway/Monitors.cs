@@ -11,6 +11,7 @@ internal sealed class Monitors : IAsyncDisposable
 
     public Monitors(GatewayOptions options)
     {
+        MaxStaleness = options.MaxStaleness;
         Ready = Create("gateway", options.Assurance ?? QuorumAssurance.Live);
         HasLease = options.Assurance is null && (options.StateFiles.Count > 0 || options.OnChange is not null);
         Alone = HasLease ? Create("gateway-lease", QuorumAssurance.Leased) : Ready;
@@ -20,9 +21,12 @@ internal sealed class Monitors : IAsyncDisposable
             Name = name,
             Connection = options.Connection,
             Assurance = assurance,
+            MaxStaleness = MaxStaleness,
             LeaseMargin = options.LeaseMargin,
         });
     }
+
+    public TimeSpan MaxStaleness { get; }
 
     // For HTTP, the metrics, the page and the service manager.
     public QuorumMonitor Ready { get; }

@@ -9,11 +9,12 @@ internal static class ParsedOption
     public static Option<T> Create<T>(string name, string helpName, string description, Func<string, T> parse) =>
         OfWords(name, helpName, description, words => parse(words[0]));
 
-    // May be given several times. Null if it is not given.
+    // May be given several times. Null if it is not given. isList: each value may be several words.
     public static Option<T[]?> CreateMany<T>(
-        string name, string helpName, string description, Func<string, T> parse)
+        string name, string helpName, string description, Func<string, T> parse, bool isList = false)
     {
-        Option<T[]?> option = OfWords<T[]?>(name, helpName, description, words => [.. words.Select(parse)]);
+        Option<T[]?> option = OfWords<T[]?>(
+            name, helpName, description, words => [.. (isList ? words.SelectMany(WordList.Split) : words).Select(parse)]);
         option.Arity = ArgumentArity.OneOrMore;
         return option;
     }
@@ -32,7 +33,8 @@ internal static class ParsedOption
         description,
         static text => uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out uint uid)
             ? uid
-            : throw new FormatException($"'{text}' is not a uid."));
+            : throw new FormatException($"'{text}' is not a uid."),
+        isList: true);
 
     // One of a few words.
     public static Option<T?> Choice<T>(string name, string description, params (string Word, T Value)[] choices)
@@ -70,7 +72,14 @@ internal static class ParsedOption
             ? text
             : throw new FormatException($"'{text}' is not an absolute path."));
 
-    // The monitor has the same limits.
+    // The monitor has the same limits as these two options.
+    public static Option<TimeSpan?> MaxStaleness() => Duration(
+        "--max-staleness",
+        "How old corosync's last answer may be before the state is unknown. " +
+        "It is safest to stay below twice corosync's token timeout. Default: 2s.",
+        TimeSpan.FromMilliseconds(10),
+        TimeSpan.FromHours(1));
+
     public static Option<TimeSpan?> LeaseMargin(string mode) => Duration(
         "--lease-margin",
         $"With {mode}: how much earlier than corosync's consensus timeout the lease ends. Default: 100ms.",

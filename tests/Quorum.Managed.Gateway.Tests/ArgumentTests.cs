@@ -17,6 +17,7 @@ public sealed class ArgumentTests
     [TestCase("--trust-uid root", "'root'")]
     [TestCase("--model v2", "'v2'")]
     [TestCase("--max-message-size 1", "'1'")]
+    [TestCase("--max-staleness 2h", "'2h'")]
     [TestCase("--lease-margin some", "--lease-margin")]
     [TestCase("--lease-margin 61s", "'61s'")]
     [TestCase("--interval 10ms", "'10ms'")]

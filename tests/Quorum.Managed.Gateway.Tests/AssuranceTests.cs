@@ -56,6 +56,22 @@ public sealed class AssuranceTests : SimulatedFixture
         Assert.That(answer.Code, Is.EqualTo(503));
     }
 
+    // A quorum device makes corosync hold its answers back for longer than the default allows.
+    [Test]
+    public async Task Max_staleness_says_how_long_a_live_yes_lasts()
+    {
+        await using GatewayProcess gateway =
+            await StartLiveAsync("--max-staleness", "1h", "--state-file", File, "--state-format", "json");
+        _ = await gateway.UntilAsync("quorate");
+        using IDisposable hang = Simulator.Inject(SimulatorFault.Hang());
+        Quiet.For(TimeSpan.FromSeconds(3));
+        Assert.That((await gateway.GetAsync("/readyz")).Code, Is.EqualTo(200));
+        await Wait.UntilAsync(
+            () => System.IO.File.Exists(File)
+                && System.IO.File.ReadAllText(File).Contains("\"quorate\"", StringComparison.Ordinal),
+            "the yes in the state file");
+    }
+
     private Task UntilAsync(string content) => Wait.UntilAsync(
         () => System.IO.File.Exists(File) && System.IO.File.ReadAllText(File) == content,
         content,

@@ -65,12 +65,7 @@ internal sealed class MonitorArguments
 
     private readonly DaemonArguments _daemon;
 
-    private readonly Option<TimeSpan?> _staleness = ParsedOption.Duration(
-        "--max-staleness",
-        "How old corosync's last answer may be before the state is unknown. " +
-        "It is safest to stay below twice corosync's token timeout. Default: 2s.",
-        TimeSpan.FromMilliseconds(10),
-        TimeSpan.FromHours(1));
+    private readonly Option<TimeSpan?> _staleness = ParsedOption.MaxStaleness();
 
     private readonly Option<TimeSpan?> _recovery = ParsedOption.Duration(
         "--recovery-settle",

@@ -23,7 +23,6 @@ internal sealed class StateFile(
     private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
 
     private readonly MonitorClock _clock = new();
-    private readonly TimeSpan _staleness = new QuorumMonitorOptions().MaxStaleness;
     private readonly StateWord _not = StateWord.Not(format);
     private readonly AutoResetEvent _wake = new(initialState: false);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -167,7 +166,7 @@ internal sealed class StateFile(
         }
 
         // Without a lease, corosync's answer is valid for as long as the monitor accepts it.
-        TimeSpan left = _staleness - (monitor.ConfirmationAge ?? TimeSpan.Zero);
+        TimeSpan left = monitors.MaxStaleness - (monitor.ConfirmationAge ?? TimeSpan.Zero);
         Moment end = snapshot.LeaseEnd is { } leaseEnd ? Moment.At(leaseEnd) : _clock.Now() + left;
         DateTimeOffset wallEnd = snapshot.ValidUntil ?? DateTimeOffset.UtcNow + left;
         return StateWord.Quorate(format, end, wallEnd.UtcDateTime, ring);
