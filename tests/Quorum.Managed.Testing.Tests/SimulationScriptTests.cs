@@ -27,6 +27,19 @@ public sealed class SimulationScriptTests
         });
     }
 
+    [TestCase("at 0s say Node #3 leaves", ExpectedResult = "0 say Node #3 leaves")]
+    [TestCase("at 0s say C# is #1\t# aside", ExpectedResult = "0 say C# is #1")]
+    [TestCase("at 0s say done #", ExpectedResult = "0 say done")]
+    [TestCase("at 0s leave 3#say why", ExpectedResult = "0 leave 3")]
+    [TestCase("at 2 s leave 3", ExpectedResult = "2 leave 3")]
+    [TestCase("after 2min heal", ExpectedResult = "120 heal")]
+    [TestCase("at 1 h partition 1,2 | 3", ExpectedResult = "3600 partition 1,2 | 3")]
+    public string Parse_reads_a_step_as_people_type_it(string line)
+    {
+        SimulationStep step = SimulationScript.Parse(line).Steps.Single();
+        return $"{step.At.TotalSeconds} {step.Command}";
+    }
+
     [TestCase("at 2s leave 3\nat 1s heal", "line 2: 1s is before 2s")]
     [TestCase("\n\nleave 3", "line 3: 'leave 3' is not a step")]
     [TestCase("at 2 leave 3", "line 1: '2' is not a time")]

@@ -208,7 +208,7 @@ internal sealed class SimulateArguments
 
     private static int[] ParseVotes(string text) =>
     [
-        .. text.Split(',').Select(part =>
+        .. WordList.Split(text).Select(part =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out int count)
                 ? count
                 : throw new FormatException($"'{text}' is not a list of votes: write 2,1,1.")),

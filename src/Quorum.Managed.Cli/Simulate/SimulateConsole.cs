@@ -28,6 +28,8 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
 
             if (!await reading)
             {
+                // An error in the script must end the simulation, even without an input.
+                await playing;
                 await Task.Delay(Timeout.Infinite, cancellationToken);
             }
         }

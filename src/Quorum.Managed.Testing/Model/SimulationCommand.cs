@@ -101,16 +101,10 @@ public sealed class SimulationCommand
 
     private static Action<SimulatedCluster> Partition(string text)
     {
-        uint[][] groups =
-        [
-            .. text.Split('|').Select(static group =>
-                group.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(NodeNumber).ToArray()),
-        ];
-        if (groups.Any(static group => group.Length == 0))
-        {
-            throw new FormatException("partition takes groups of node numbers with | between them: partition 1 2 | 3.");
-        }
-
+        string[] parts = text.Split('|');
+        uint[][] groups = Array.Exists(parts, string.IsNullOrWhiteSpace)
+            ? throw new FormatException("partition takes groups of node numbers with | between them: partition 1 2 | 3.")
+            : [.. parts.Select(static group => WordList.Split(group).Select(NodeNumber).ToArray())];
         if (groups.SelectMany(static group => group).Distinct().Count() != groups.Sum(static group => group.Length))
         {
             throw new FormatException("a node can be in one group only.");

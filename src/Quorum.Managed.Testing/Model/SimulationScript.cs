@@ -7,15 +7,14 @@ namespace Quorum.Managed.Testing;
 /// <para>Immutable.</para>
 /// <para>
 /// A script is a text with one step on each line. The time of <c>at 2s leave 3</c> counts from the start of the script.
-/// The time of <c>after 500ms heal</c> counts from the step before. A time is a number with <c>ms</c>, <c>s</c> or
-/// <c>m</c>, and no step may be earlier than the step before. The commands are those of
-/// <see cref="SimulationCommand"/>. Empty lines are ignored, and so is a <c>#</c> with the rest of its line.
+/// The time of <c>after 500ms heal</c> counts from the step before. A time is a number with <c>ms</c>, <c>s</c>,
+/// <c>m</c> or <c>h</c>, and no step may be earlier than the step before. The commands are those of
+/// <see cref="SimulationCommand"/>. Empty lines are ignored, and so is a <c>#</c> with the rest of its line. In the text
+/// of <c>say</c>, only a <c>#</c> between blanks begins such a comment.
 /// </para>
 /// </remarks>
 public sealed class SimulationScript
 {
-    private static readonly (string Suffix, double Seconds)[] Units = [("ms", 0.001), ("s", 1), ("m", 60)];
-
     private SimulationScript(IReadOnlyList<SimulationStep> steps) => Steps = steps;
 
     /// <summary>All steps in the order of their times.</summary>
@@ -39,7 +38,7 @@ public sealed class SimulationScript
         foreach (string line in text.ReplaceLineEndings("\n").Split('\n'))
         {
             number++;
-            string content = line.Split('#', 2)[0].Trim();
+            string content = WithoutComment(line).Trim();
             if (content.Length == 0)
             {
                 continue;
@@ -107,9 +106,21 @@ public sealed class SimulationScript
         }
     }
 
+    private static string WithoutComment(string line) =>
+        line.Split('#', 2)[0] is var start && Words(start).Contains("say", StringComparer.Ordinal)
+            ? (line.Replace('\t', ' ') + " ").Split(" # ", 2)[0]
+            : start;
+
+    private static string[] Words(string text, int most = int.MaxValue) =>
+        text.Split((char[]?)null, most, StringSplitOptions.RemoveEmptyEntries);
+
     private static SimulationStep ParseStep(string content, int line, SimulationStep? before)
     {
-        string[] parts = content.Split((char[]?)null, 3, StringSplitOptions.RemoveEmptyEntries);
+        // The unit of the time may be a word of its own.
+        string[] parts = Words(content, 4) is [var start, var number, var unit, var command]
+            && Durations.MillisecondsIn($"{number} {unit}") is not null
+            ? [start, number + unit, command]
+            : Words(content, 3);
         if (parts.Length < 3 || parts[0] is not ("at" or "after"))
         {
             throw new FormatException(
@@ -126,24 +137,11 @@ public sealed class SimulationScript
                 $"{parts[1]} is before {last.TotalSeconds}s, the time of the step on line {before!.Line}."));
     }
 
-    private static TimeSpan ParseTime(string text)
-    {
-        foreach ((string suffix, double seconds) in Units)
-        {
-            if (text.EndsWith(suffix, StringComparison.Ordinal)
-                && double.TryParse(
-                    text.AsSpan(0, text.Length - suffix.Length),
-                    NumberStyles.AllowDecimalPoint,
-                    CultureInfo.InvariantCulture,
-                    out double number)
-                && number * seconds <= TimeSpan.FromDays(1).TotalSeconds)
-            {
-                return TimeSpan.FromSeconds(number * seconds);
-            }
-        }
-
-        throw new FormatException($"'{text}' is not a time; write 500ms, 2s, 3.5s or 1m, at most a day.");
-    }
+    private static TimeSpan ParseTime(string text) =>
+        char.IsLetter(text[^1]) && Durations.MillisecondsIn(text) is double time
+            && time is >= 0 and <= TimeSpan.MillisecondsPerDay
+            ? TimeSpan.FromMilliseconds(time)
+            : throw new FormatException($"'{text}' is not a time; write 500ms, 2s, 3.5s or 1m, at most a day.");
 }
 
 /// <summary>One step of a <see cref="SimulationScript"/>.</summary>

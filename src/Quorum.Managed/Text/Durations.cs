@@ -11,19 +11,22 @@ internal static class Durations
 
     public static TimeSpan Parse(string text, bool mayBeZero = false)
     {
-        string unit = text[(text.AsSpan().LastIndexOfAnyExceptInRange('a', 'z') + 1)..];
-        const NumberStyles Style = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
-        if (MillisecondsOf(unit) is not { } factor
-            || !double.TryParse(text[..^unit.Length], Style, CultureInfo.InvariantCulture, out double number))
-        {
-            throw new FormatException($"'{text}' is not a duration: write 500ms, 5s, 2m, 1h or a number of seconds.");
-        }
-
-        double milliseconds = number * factor;
+        double milliseconds = MillisecondsIn(text)
+            ?? throw new FormatException($"'{text}' is not a duration: write 500ms, 5s, 2m, 1h or a number of seconds.");
         return (milliseconds >= 1 || (mayBeZero && milliseconds >= 0)) && milliseconds <= Longest.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new FormatException(
                 $"'{text}' is out of range: a duration is at least 1ms and at most {Longest.TotalHours:0}h.");
+    }
+
+    // Null if the text is not a duration. The caller checks the range.
+    public static double? MillisecondsIn(string text)
+    {
+        const NumberStyles Style = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
+        int unit = text.AsSpan().LastIndexOfAnyExceptInRange('a', 'z') + 1;
+        return double.TryParse(text[..unit], Style, CultureInfo.InvariantCulture, out double number)
+            ? number * MillisecondsOf(text[unit..])
+            : null;
     }
 
     public static string Format(TimeSpan time) => time.TotalSeconds < 1

@@ -51,6 +51,29 @@ public sealed class SimulateCommandTests
         Assert.That((asked.ExitCode, served.ExitCode), Is.EqualTo((1, 0)), served.Error + asked.Error);
     }
 
+    // That is how CI and services run it. The input has ended long before the wrong step is due.
+    [Test]
+    public async Task Simulate_without_an_input_ends_with_the_error_of_its_script()
+    {
+        string script = Path.GetTempFileName();
+        await File.WriteAllTextAsync(script, "at 1s leave 4\n");
+        CommandRun run = await CommandRun.InvokeAsync(
+            ["simulate", "--endpoint", _endpoint, "--script", script], host => host with { In = TextReader.Null });
+        File.Delete(script);
+        Assert.That(run.ExitCode, Is.EqualTo(2), run.Error);
+        Assert.That(run.Error, Does.StartWith("quorum: line 1: There is no node 4"));
+    }
+
+    [Test]
+    public async Task Simulate_takes_lists_with_blanks_and_commas([Values("2, 1, 1", "2 1 1", " 2,1 1")] string votes)
+    {
+        using StringReader input = new("partition 1,2 | 3\nquit\n");
+        CommandRun run = await CommandRun.InvokeAsync(
+            ["simulate", "--endpoint", _endpoint, "--votes", votes, "--allow-uid", "7, 8"],
+            host => host with { In = input });
+        Assert.That(run.Out, Does.Contain("[1 2] quorate").And.Contain("[3] not quorate"), run.Error);
+    }
+
     [Test]
     public async Task Simulate_serves_the_quorum_service_of_every_node_at_a_path_and_warns_about_the_others()
     {
@@ -80,6 +103,7 @@ public sealed class SimulateCommandTests
     [TestCase("--votes", "1000000000,2000000000", "--votes: The nodes have more than")]
     [TestCase("--quorum", "last_man_standing_window: 0", "--quorum: 'last_man_standing_window: 0'")]
     [TestCase("--votes", "1,x", "--votes: '1,x'")]
+    [TestCase("--votes", "1,,1", "--votes: '1,,1'")]
     [TestCase("--votes", "1,-1", "--votes: '1,-1'")]
     [TestCase("--quorum", "two_node", "--quorum: 'two_node'")]
     [TestCase("--quorum", "two_node: 1", "--quorum: two_node needs a cluster of two nodes.")]
