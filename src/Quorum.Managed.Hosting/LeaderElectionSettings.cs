@@ -36,6 +36,9 @@ public sealed class LeaderElectionSettings
     /// </summary>
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
+    /// <inheritdoc cref="QuorumMonitorSettings.ExitDelay"/>
+    public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
+
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()
     {
         Source = Source,
@@ -59,6 +62,7 @@ internal sealed class LeaderElectionSettingsValidator(IEnumerable<SettingsSectio
     {
         try
         {
+            ServiceHost.CheckExitDelay(options.ExitDelay);
             options.ToOptions(null).Validate();
             return ValidateOptionsResult.Success;
         }

@@ -90,6 +90,12 @@ public static class LeaderServiceCollectionExtensions
 internal sealed class LeaderElectionService(
     LeaderElection election, ILogger<LeaderElection> logger, IServiceProvider services) : WatcherService(services)
 {
+    public override TimeSpan ExitDelay { get; } =
+        services.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(election.Name).ExitDelay;
+
+    public override bool Runs(object condition) =>
+        string.Equals((condition as ILeaderElection)?.Name, election.Name, StringComparison.Ordinal);
+
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         election.Changed += OnChanged;

@@ -2,55 +2,61 @@ using System.Diagnostics;
 
 namespace Quorum.Managed.Hosting;
 
-// Ends the process when work has outlived its grace, because that work may write beside another node's. To stop the
-// host is not enough: a foreground thread, a Dispose that waits for the work, or another service that is slow to stop
-// would keep the process alive.
-internal static class ProcessEnd
+// Watches work that has outlived its grace, and ends the process only to keep that work from acting beside another
+// process. To stop the host is not enough: a foreground thread, a Dispose that waits for the work, or another service
+// that is slow to stop would keep the process alive. Needs no thread of the pool, because the work may block them all.
+//
+// The work is too late while its quorum or its term is lost or about to end. It is also too late when the host's
+// ShutdownTimeout has passed, because the process would otherwise keep its term forever.
+internal sealed class ProcessEnd
 {
-    // For the host to stop by itself and to write its log.
-    private static readonly TimeSpan ForHost = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    // For handlers of AppDomain.ProcessExit.
-    private static readonly TimeSpan ForHandlers = TimeSpan.FromSeconds(0.5);
+    private readonly TaskCompletionSource _tooLate = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PeriodWork _work;
+    private readonly IActingPeriod _period;
+    private readonly TimeSpan _exitDelay;
+    private readonly string _why;
+    private readonly Moment? _shutdownEnds;
+    private readonly ITimer _timer;
+    private Moment? _tooLateSince;
 
-    // Returns at once. Needs no thread of the pool, because the work may block them all.
-    public static void Begin(string service, Func<bool> stillWorks)
+    // Begins to watch.
+    public ProcessEnd(PeriodWork work, IActingPeriod period, ServiceHost host, string why)
     {
-        if (!PlayedCluster.Exists)
+        _work = work;
+        _period = period;
+        _why = why;
+        _exitDelay = period.IsSimulated ? Timeout.InfiniteTimeSpan : host.ExitDelay;
+        TimeSpan shutdown = host.Options.ShutdownTimeout;
+        _shutdownEnds = shutdown == Timeout.InfiniteTimeSpan ? null : work.Time.Now() - work.Grace + shutdown;
+        _timer = ExpiryThread.Create(work.Time, Check);
+        Check();
+    }
+
+    // Completes when the work is too late for the first time.
+    public Task TooLate => _tooLate.Task;
+
+    private void Check()
+    {
+        Moment now = _work.Time.Now();
+        _tooLateSince = _work.IsEnding(_period) || now >= _shutdownEnds ? _tooLateSince ?? now : null;
+        if (_tooLateSince is not null)
         {
-            _ = Start(() =>
-            {
-                Thread.Sleep(ForHost);
-                if (stillWorks())
-                {
-                    End(service);
-                }
-            });
+            _ = _tooLate.TrySetResult();
         }
-    }
 
-    private static void End(string service)
-    {
-        string why = $"{service} was cancelled but keeps running, and the host has not ended. The process ends now.";
-
-        // Both steps can block: the first if nobody reads the output, the second in the program's handlers.
-        Thread exit = Start(() =>
+        if (_work.Ended.IsCompleted || (TooLate.IsCompleted && _exitDelay == Timeout.InfiniteTimeSpan))
         {
-            Console.Error.WriteLine(why);
-            Environment.Exit(Environment.ExitCode);
-        });
-        _ = exit.Join(ForHandlers);
-        using Process self = Process.GetCurrentProcess();
-        self.Kill();
-
-        // The first process of a container ignores its own SIGKILL.
-        Environment.FailFast(why);
-    }
-
-    private static Thread Start(ThreadStart action)
-    {
-        Thread thread = new(action) { IsBackground = true, Name = "quorum exit" };
-        thread.UnsafeStart();
-        return thread;
+            _timer.Dispose();
+        }
+        else if (now - _tooLateSince >= _exitDelay && !Debugger.IsAttached)
+        {
+            ThisProcess.End(_why);
+        }
+        else
+        {
+            _ = _timer.Change(Interval, Timeout.InfiniteTimeSpan);
+        }
     }
 }

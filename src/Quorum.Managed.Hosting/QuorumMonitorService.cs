@@ -4,9 +4,15 @@ namespace Quorum.Managed.Hosting;
 
 // Runs the monitor while the host runs, and logs its changes.
 internal sealed class QuorumMonitorService(
-    QuorumMonitor monitor, ILogger<QuorumMonitor> logger, IServiceProvider services) : WatcherService(services)
+    QuorumMonitor monitor, ILogger<QuorumMonitor> logger, IServiceProvider services, string? key = null)
+    : WatcherService(services)
 {
     private QuorumSnapshot? _last;
+
+    public override TimeSpan ExitDelay { get; } = services.GetStartSettings(key).ExitDelay;
+
+    public override bool Runs(object condition) =>
+        string.Equals((condition as IQuorumMonitor)?.Name, monitor.Name, StringComparison.Ordinal);
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {

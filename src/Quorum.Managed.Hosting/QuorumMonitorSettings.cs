@@ -104,6 +104,14 @@ public sealed class QuorumMonitorSettings
     /// </summary>
     public HealthStatus InquorateHealth { get; set; } = HealthStatus.Unhealthy;
 
+    /// <summary>
+    /// Defaults to 1 s; from zero to a day. How long the process may live on when the work of a background service has
+    /// outlived its grace, and its quorum or its term is lost or about to end. The host stops during that time. Then the
+    /// library ends the process with exit code 1. With <see cref="Timeout.InfiniteTimeSpan"/>, or <c>never</c> in a
+    /// configuration, only the host stops, and the work can act beside another node until the process has ended.
+    /// </summary>
+    public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
+
     internal static QuorumEndpoint EndpointOf(string text) =>
         string.Equals(text, DefaultEndpoint, StringComparison.Ordinal)
             ? QuorumEndpoint.Default
@@ -149,6 +157,7 @@ internal sealed class QuorumMonitorSettingsValidator(IEnumerable<SettingsSection
 
         try
         {
+            ServiceHost.CheckExitDelay(options.ExitDelay);
             options.ToOptions(null).Validate();
             return ValidateOptionsResult.Success;
         }

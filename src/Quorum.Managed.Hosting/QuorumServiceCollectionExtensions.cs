@@ -120,7 +120,8 @@ public static class QuorumServiceCollectionExtensions
             services.AddSingleton<IHostedService>(provider => new QuorumMonitorService(
                 provider.GetRequiredKeyedService<QuorumMonitor>(key),
                 provider.GetRequiredService<ILogger<QuorumMonitor>>(),
-                provider));
+                provider,
+                key));
         }
 
         return services;

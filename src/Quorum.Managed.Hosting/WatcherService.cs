@@ -6,6 +6,11 @@ namespace Quorum.Managed.Hosting;
 // uses the monitor or election.
 internal abstract class WatcherService(IServiceProvider services) : IHostedLifecycleService
 {
+    public abstract TimeSpan ExitDelay { get; }
+
+    // Whether it runs this monitor or election. Names are compared, because a service can have a wrapper of the user's.
+    public abstract bool Runs(object condition);
+
     // The host calls this before it starts any service.
     public Task StartingAsync(CancellationToken cancellationToken)
     {

@@ -85,6 +85,9 @@ public sealed class IpcConnection : IDisposable
 
     internal RequestChannel Requests { get; }
 
+    // Whether the daemon is a simulator in this process.
+    internal bool IsSimulated => Peer.ProcessId == Environment.ProcessId;
+
     // Whether the daemon's end of the connection is open at this moment. It asks the kernel directly, so the answer is
     // right even if the thread pool has no free thread.
     internal bool IsPeerConnected

@@ -77,7 +77,6 @@ public sealed class QuorumSimulator : IAsyncDisposable
 
         options ??= new QuorumSimulatorOptions();
         options.Validate();
-        PlayedCluster.Note();
         SimulatedCluster cluster = options.Cluster ?? new SimulatedCluster(3);
         IpcAddress address = options.Address ?? UniqueAddress();
         NodeState node = cluster.Find(options.Node);

@@ -26,7 +26,6 @@ public abstract class HostFixture
     [SetUp]
     public void CreateDaemon()
     {
-        PlayedCluster.Note();
         Daemon = new FakeDaemon();
         Time = new SuspendableTimeProvider();
         Logs = new FakeLogCollector();

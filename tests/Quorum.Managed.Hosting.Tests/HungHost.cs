@@ -1,5 +1,8 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorum.Managed.Testing;
 
 namespace Quorum.Managed.Hosting.Tests;
 
@@ -20,29 +23,45 @@ public enum Hang
 
 /// <summary>
 /// This assembly as a program, for <see cref="HungWorkTests"/>: a host whose work hangs. The arguments are the
-/// endpoint, the <see cref="Hang"/>, and "Quorate" or a <see cref="LeaderSource"/> with the election's name. A line
-/// "stop" or "dispose" ends the host.
+/// endpoint, the <see cref="Hang"/>, "Quorate" or a <see cref="LeaderSource"/>, the election's name, and settings as
+/// KEY=VALUE. A line "stop" or "dispose" ends the host.
 /// </summary>
 internal static class HungHost
 {
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(300);
+
+    // Longer than the grace, the default ExitDelay and the time for handlers of the exit together.
+    private static readonly TimeSpan Slow = TimeSpan.FromSeconds(3);
     private static readonly ManualResetEventSlim Never = new();
     private static Hang _hang;
+    private static IConfiguration _settings = null!;
 
     public static async Task Main(string[] args)
     {
         _hang = Enum.Parse<Hang>(args[1]);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddCommandLine(["Endpoint=" + args[0], .. args[4..]]);
+        _settings = builder.Configuration;
+        builder.Logging.AddSimpleConsole().AddConsole(static log => log.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.AddHostedService<Other>();
+
+        // For a part of the program that has nothing to do with the work.
+        using FakeQuorumMonitor fake = new();
+        await using QuorumSimulator? simulator = _settings["OwnSimulator"] is null ? null : QuorumSimulator.Start();
+        if (_settings["OwnSimulator"] == "used")
+        {
+            builder.Configuration["Endpoint"] = simulator!.Endpoint;
+        }
+
         if (Enum.TryParse(args[2], out LeaderSource source))
         {
-            builder.Services.AddLeaderElection(
-                args[3], settings => (settings.Endpoint, settings.Source) = (args[0], source));
+            builder.Services.AddLeaderElection(args[3], _settings)
+                .AddLeaderElection(args[3], settings => settings.Source = source);
             builder.Services.AddHostedService<Leader>();
         }
         else
         {
-            builder.Services.AddQuorumMonitor(settings => settings.Endpoint = args[0]);
+            builder.Services.AddQuorumMonitor(_settings);
             builder.Services.AddHostedService<Quorate>();
         }
 
@@ -62,6 +81,11 @@ internal static class HungHost
         }
 
         await shutdown;
+        if (_settings["Lingers"] is not null)
+        {
+            _ = Never.Wait(Slow);
+            Console.WriteLine("Main returns");
+        }
     }
 
     private static async Task WorkAsync(CancellationToken lost)
@@ -83,6 +107,14 @@ internal static class HungHost
         }
 
         await Task.Yield();
+        if (_settings["EndsSlowly"] is not null)
+        {
+            await Task.Delay(Timeout.Infinite, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _ = Never.Wait(Slow, CancellationToken.None);
+            Console.WriteLine("the batch is finished");
+            return;
+        }
+
         switch (_hang)
         {
             case Hang.BlocksItsThread:
@@ -148,6 +180,7 @@ internal static class HungHost
         public Task StopAsync(CancellationToken cancellationToken)
         {
             BlockIf(Hang.BlocksAnotherService);
+            Console.WriteLine("the state is saved");
             return Task.CompletedTask;
         }
     }

@@ -13,8 +13,6 @@ namespace Quorum.Managed.Hosting.Tests;
 [Category(Lane.Slow)]
 public sealed class HungWorkTests
 {
-    private const int Killed = 128 + NodeProcess.Kill;
-
     public enum Ending
     {
         Cut,
@@ -44,7 +42,8 @@ public sealed class HungWorkTests
         nodes[1].SetKey(key, ending == Ending.Standby ? CmapValue.Of("version=1 token=7 since=1") : null);
         string kind = !leads ? "Quorate" : ending == Ending.Standby ? "Pacemaker" : "Election";
         await using NodeProcess host = NodeProcess.Start(
-            ["dotnet", typeof(HungHost).Assembly.Location, nodes[1].Endpoint, $"{hang}", kind, name],
+            ["dotnet", typeof(HungHost).Assembly.Location, nodes[1].Endpoint, $"{hang}", kind, name,
+                "ShutdownTimeoutSeconds=2"],
             [],
             keepOutput: true);
         try
@@ -70,11 +69,8 @@ public sealed class HungWorkTests
             CommandResult end = await host.WaitAsync(Wait.Bound);
             await TestContext.Out.WriteLineAsync($"exit code {end.ExitCode} after {since.Elapsed.TotalSeconds:F1} s");
 
-            // On a busy machine the work can lose its term before the host is asked to end.
-            Assert.That(
-                end.ExitCode,
-                ending is Ending.Cut or Ending.Standby ? Is.AnyOf(1, Killed) : Is.AnyOf(0, 1, Killed),
-                end.Error);
+            // A Main that only disposes its host can return before the library has a reason to end the process.
+            Assert.That(end.ExitCode, ending == Ending.Dispose ? Is.AnyOf(0, 1) : Is.EqualTo(1), end.Error);
         }
         finally
         {

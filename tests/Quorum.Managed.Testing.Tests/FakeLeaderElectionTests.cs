@@ -93,14 +93,14 @@ public sealed class FakeLeaderElectionTests
         Assert.CatchAsync<OperationCanceledException>(() => running);
     }
 
-    // Neither line compiles if Lead has an overload.
+    // Sources of 0.3.0, where Lead has no overload.
     [Test]
-    public async Task Lead_is_one_method()
+    public async Task Lead_without_a_time_is_the_overload_that_the_compiler_prefers()
     {
         await using FakeLeaderElection election = new();
         election.Lead(default);
-        Delegate lead = election.Lead;
-        _ = lead.DynamicInvoke(7ul);
+        Action<ulong> lead = election.Lead;
+        lead(7);
         Assert.That(await election.RunWhileLeaderAsync(static (term, _) =>
         {
             Assert.That(term.FencingToken, Is.EqualTo(8));

@@ -7,7 +7,8 @@ namespace Quorum.Managed;
 [SuppressMessage("Design", "CA1001", Justification = "Users keep the tokens. A source without a timer owns nothing.")]
 internal sealed class FinishedWork
 {
-    // Some callers run a short step many times a second, for months. Only the tokens of the last steps are kept.
+    // Some callers run a short step many times a second, for months, so only the tokens of the last steps are kept. An
+    // older token is cancelled when it is dropped, because it could not hear of a loss afterwards.
     public const int Most = 1000;
 
     private readonly Lock _lock = new();
@@ -16,21 +17,19 @@ internal sealed class FinishedWork
 
     public void Keep(CancellationTokenSource token, Action<Exception>? unobservedError)
     {
+        CancellationTokenSource dropped;
         lock (_lock)
         {
-            if (!_isOver)
+            _tokens.Enqueue(token);
+            if (!_isOver && _tokens.Count <= Most)
             {
-                if (_tokens.Count == Most)
-                {
-                    _ = _tokens.Dequeue();
-                }
-
-                _tokens.Enqueue(token);
                 return;
             }
+
+            dropped = _tokens.Dequeue();
         }
 
-        LossSignal.Close(token, unobservedError);
+        LossSignal.Close(dropped, unobservedError);
     }
 
     // Quorum is lost. The callbacks run on the thread pool, because each of them may block.

@@ -15,7 +15,14 @@ internal interface IActingPeriod
     CancellationToken Lost { get; }
 
     // Whether a user can have learnt of the loss. That can be a moment before Lost is cancelled. Changes nothing.
-    bool IsLost => Lost.IsCancellationRequested;
+    bool IsLost { get; }
+
+    // Whether this process has lost its right to act. A term from which it has only resigned is lost to its work, but
+    // nobody else leads before that work has ended.
+    bool OthersMayAct => IsLost;
+
+    // Whether a fake or a simulator in this process has given the period. The work is then part of a test.
+    bool IsSimulated { get; }
 
     // How far away the end is just before it moves on, at the least. Work that needs more time to stop would be cancelled
     // while all is well. Null without an end, and while the cluster's timeouts are not known.

@@ -31,6 +31,21 @@ internal static class StepTime
         }
     }
 
+    // Never zero. If the lease ends between the two readings, Current is read again, which tells the work to stop. Work
+    // that saw the end first, and returned, would count as finished.
+    public static TimeSpan? LeftOfLease(IQuoratePeriods monitor)
+    {
+        while (monitor.Current.LeaseEnd is { } end)
+        {
+            if (monitor.Time.At(end) - monitor.Time.Now() is { Ticks: > 0 } left)
+            {
+                return left;
+            }
+        }
+
+        return null;
+    }
+
     public static Task WaitForLeaseAsync(IQuorumMonitor monitor, TimeSpan step, CancellationToken stop)
     {
         IQuoratePeriods? periods = monitor as IQuoratePeriods;

@@ -77,6 +77,8 @@ internal sealed class ElectionMember : IAsyncDisposable
     // thread pool would tell this process later. So each end of a term is computed before this is asked.
     private bool IsConnected => _group.Ipc.IsPeerConnected;
 
+    public bool IsSimulated => _group.Ipc.IsSimulated;
+
     public SafeHandle? Presence => LeaderSources.PresenceIn(_group);
 
     // pacemaker: what to tell when Pacemaker appears; null if nothing is to be done then.
@@ -145,7 +147,13 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             (QuorumLease? lease, Moment now) = Look();
             _rule.Renew(now, lease);
-            return term == _term && _rule.IsLeading && IsConnected ? term.LastEnd = _rule.End(now) : term.LastEnd;
+            if (term == _term && _rule.IsLeading && IsConnected)
+            {
+                return term.LastEnd = _rule.End(now);
+            }
+
+            term.Lose();
+            return term.LastEnd;
         }
     }
 
@@ -431,6 +439,10 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
     public TimeSpan? LeastLeft => member.LeastLeft;
 
     public CancellationToken Lost => _lost.Token;
+
+    public bool IsLost => Volatile.Read(ref _isLost) != 0;
+
+    public bool IsSimulated => member.IsSimulated;
 
     public SafeHandle? Presence => member.Presence;
 

@@ -35,6 +35,11 @@ internal interface ILeaderTerm
     // Cancelled when the term is over or must end. The work is told earlier, the grace before the end.
     CancellationToken Lost { get; }
 
+    // As IActingPeriod has them.
+    bool IsLost => Lost.IsCancellationRequested;
+
+    bool IsSimulated { get; }
+
     // As IActingPeriod has it, by the election's clock. Null if others wait for EndAsync, however long it takes.
     Moment? RenewEnd();
 

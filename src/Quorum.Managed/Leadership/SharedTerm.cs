@@ -72,7 +72,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
 
         if (_last is { } last && (last == refused || last.Term.Token < highestSeen))
         {
-            last.Stop();
+            last.Lose();
         }
     }
 }
@@ -91,6 +91,7 @@ internal sealed class SharedTerm : IActingPeriod
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _givenUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _users = 1;
+    private volatile bool _isForfeited;
 
     public SharedTerm(string election, ILeaderTerm term)
     {
@@ -107,7 +108,13 @@ internal sealed class SharedTerm : IActingPeriod
     // when nobody uses the term any more. Its callbacks are the library's own, and do not block.
     public CancellationToken Lost => _lost.Token;
 
-    public bool Lasts => !_lost.IsCancellationRequested;
+    public bool Lasts => !IsLost;
+
+    public bool IsLost => _lost.IsCancellationRequested || Term.IsLost;
+
+    public bool OthersMayAct => _isForfeited || Term.IsLost;
+
+    public bool IsSimulated => Term.IsSimulated;
 
     public TimeSpan? LeastLeft => Term.LeastLeft;
 
@@ -129,7 +136,7 @@ internal sealed class SharedTerm : IActingPeriod
     {
         lock (_lock)
         {
-            if (_users == 0 || _lost.IsCancellationRequested)
+            if (_users == 0 || IsLost)
             {
                 return false;
             }
@@ -161,6 +168,13 @@ internal sealed class SharedTerm : IActingPeriod
     }
 
     public void Stop() => _lost.Cancel();
+
+    // The time of the term is over, or a store has seen the token of another leader.
+    public void Lose()
+    {
+        _isForfeited = true;
+        Stop();
+    }
 
     public void GiveUp() => _givenUp.TrySetResult();
 

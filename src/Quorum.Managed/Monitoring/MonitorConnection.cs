@@ -8,6 +8,9 @@ internal interface IMonitorConnection : IAsyncDisposable
 {
     QuorumType QuorumType { get; }
 
+    // Whether the daemon lives in this process.
+    bool IsSimulated { get; }
+
     // Takes the next notification if one is waiting to be read; null if none is.
     QuorumNotification? TakeNotification();
 
@@ -64,6 +67,8 @@ internal sealed class MonitorConnection : IMonitorConnection
     }
 
     public QuorumType QuorumType => _connection.QuorumType;
+
+    public bool IsSimulated => _connection.Ipc.IsSimulated;
 
     public static async ValueTask<IMonitorConnection> ConnectAsync(
         QuorumMonitorOptions options, CancellationToken cancellationToken)

@@ -23,6 +23,8 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
 
     public bool IsLost => _isClosed;
 
+    public bool IsSimulated { get; } = core.IsSimulated;
+
     public TimeSpan? LeastLeft => core.Facts.LeastLeaseLeft;
 
     public FinishedWork Finished { get; } = new();

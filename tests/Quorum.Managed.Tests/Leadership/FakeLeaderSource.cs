@@ -40,6 +40,8 @@ internal sealed class FakeTerm(ulong token, Moment? end) : ILeaderTerm
 
     public CancellationToken Lost => _lost.Token;
 
+    public bool IsSimulated => true;
+
     // Completes when others may lead.
     public Task Ended => _ended.Task;
 

@@ -60,6 +60,39 @@ public sealed class LeaderElectionTests
         Assert.That(tokens, Is.EqualTo(new ulong[] { 1, 2 }));
     }
 
+    // After a pause of the process, news of another leader can come before the alarm.
+    [Test]
+    public async Task Work_that_returns_after_news_of_the_election_that_came_after_its_term_has_not_finished(
+        [Values(nameof(LeaderElection.Leader), nameof(LeaderElection.Error))] string news)
+    {
+        SuspendableTimeProvider time = new();
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
+        _source.Give(token: 1, end: time.Now() + TimeSpan.FromSeconds(2));
+
+        bool hasFinished = await Wait.ForAsync(election.RunWhileLeaderAsync(
+            (term, lost) =>
+            {
+                time.Jump(TimeSpan.FromSeconds(5));
+                _ = news == nameof(LeaderElection.Leader) ? election.Leader : (object?)election.Error;
+                return Task.CompletedTask;
+            },
+            new() { Restart = false }));
+
+        Assert.That(hasFinished, Is.False);
+    }
+
+    [Test]
+    public async Task Start_keeps_nothing_of_the_context_of_its_caller()
+    {
+        AsyncLocal<string> request = new() { Value = "a request" };
+        ContextClock time = new(request);
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
+
+        election.Start();
+
+        Assert.That(await Wait.ForAsync(time.SeenByFirstTimer.Task), Is.Null);
+    }
+
     [Test]
     public async Task Work_that_does_not_end_keeps_others_from_leading()
     {
@@ -377,4 +410,16 @@ public sealed class LeaderElectionTests
     [TestCase("ä")]
     public void Name_that_cannot_be_one_is_refused(string name) =>
         Assert.Throws<ArgumentException>(() => _ = new LeaderElection(name));
+
+    private sealed class ContextClock(AsyncLocal<string> local) : TimeProvider
+    {
+        public TaskCompletionSource<string?> SeenByFirstTimer { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _ = SeenByFirstTimer.TrySetResult(local.Value);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

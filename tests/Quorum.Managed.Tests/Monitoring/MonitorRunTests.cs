@@ -117,6 +117,46 @@ public sealed class MonitorRunTests : MonitorFixture
     }
 
     [Test]
+    public async Task No_token_of_finished_work_misses_the_loss_however_many_there_are()
+    {
+        await MakeQuorateAsync();
+        List<CancellationToken> tokens = [];
+        while (tokens.Count < FinishedWork.Most + 500)
+        {
+            await Monitor.RunWhileQuorateAsync(lost =>
+            {
+                tokens.Add(lost);
+                return Task.CompletedTask;
+            }).WaitAsync(Bound);
+        }
+
+        Assert.That(tokens.TakeLast(FinishedWork.Most).Count(static token => token.IsCancellationRequested), Is.Zero);
+        Daemon.Say(false, Ring, All);
+        await WaitAsync(snapshot => snapshot.State == QuorumState.Inquorate);
+        Assert.That(tokens.Count(static token => !token.IsCancellationRequested), Is.Zero);
+    }
+
+    [Test]
+    public async Task Work_that_returns_because_the_confirmation_is_too_old_has_not_finished()
+    {
+        await MakeQuorateAsync();
+        Assert.That(
+            await Monitor.RunWhileQuorateAsync(
+                _ =>
+                {
+                    // The process was suspended, and no timer has run yet.
+                    while (Monitor.ConfirmationAge <= Options.MaxStaleness)
+                    {
+                        Time.Jump(Options.MaxStaleness);
+                    }
+
+                    return Task.CompletedTask;
+                },
+                new() { Restart = false }).WaitAsync(Bound),
+            Is.False);
+    }
+
+    [Test]
     public async Task Token_of_finished_work_outlives_the_monitor()
     {
         await MakeQuorateAsync();

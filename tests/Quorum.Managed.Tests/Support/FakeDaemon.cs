@@ -137,6 +137,8 @@ internal sealed class FakeDaemon
     {
         public QuorumType QuorumType => daemon.Type;
 
+        public bool IsSimulated => true;
+
         public QuorumNotification? TakeNotification()
         {
             // An end is told after all that came before it.

@@ -1,0 +1,45 @@
+using Quorum.Managed.Ipc.Interop;
+
+namespace Quorum.Managed;
+
+// Ends this process with exit code 1, whatever its threads wait for. Hosting's ProcessEnd decides when.
+internal static class ThisProcess
+{
+    private const int Failure = 1;
+
+    // For standard error and the handlers of AppDomain.ProcessExit. Both can block.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(0.5);
+
+    // Returns at once.
+    public static void End(string why)
+    {
+        Start(static () =>
+        {
+            Thread.Sleep(Patience);
+            Exit();
+        });
+        Start(() =>
+        {
+            Console.Error.WriteLine(why);
+
+            // The last handler, so that no other one decides the exit code.
+            AppDomain.CurrentDomain.ProcessExit += static (_, _) => Exit();
+            Environment.Exit(Failure);
+        });
+    }
+
+    // Not a signal, because the first process of a container ignores its own SIGKILL.
+    private static void Exit() => Libc.Exit(Failure);
+
+    private static void Start(ThreadStart step)
+    {
+        try
+        {
+            new Thread(step) { Name = "quorum exit" }.UnsafeStart();
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            Exit();
+        }
+    }
+}
