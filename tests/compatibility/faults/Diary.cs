@@ -61,6 +61,19 @@ internal sealed class Diary(string program)
         }
     }
 
+    // Stops at once after a loss. At a planned stop it first finishes its batch, which takes longer than its grace.
+    public async Task WriteAndFinishBatchAsync(CancellationToken stopping, CancellationToken lost)
+    {
+        await RunAsync(WriteAsync, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stopping.IsCancellationRequested)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(3), CancellationToken.None);
+            Completed("batch");
+        }
+    }
+
+    public void Completed(string step) => Say($"completed {step}");
+
     // Work that leaves an emergency stop on its token. isLost: whether there is a reason for it.
     public Task AlarmAsync(Func<bool> isLost, CancellationToken lost)
     {

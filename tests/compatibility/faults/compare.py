@@ -45,6 +45,9 @@ INTENDED = [
     ('*-alarm', 'emergency stop', 'never', 'on a loss'),
     # Work that has outlived its grace no longer holds up the end of the process.
     ('host-hung', 'wrote for', 'longer', 'shorter'),
+    # At a planned stop the host waits for work while its term lasts. Work that is abandoned in the end is a failure.
+    ('host-hung', 'exit code', '0', '1'),
+    ('host-slow-*', 'completed at its stop', 'never', 'Main, batch, saving'),
 ]
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
@@ -136,6 +139,8 @@ class Release:
         for library in output(checkout, 'Hosting').glob('Quorum.Managed*.dll'):
             shutil.copy(library, folder)
         self.commands = {'process': ['dotnet', folder / 'Compared.dll', name]}
+        for host in ['slow-leader'] if short else ['slow-leader', 'slow-quorate']:
+            self.commands[f'host-{host}'] = ['dotnet', folder / 'Compared.dll', name, host]
         if not short:
             shutil.copytree(output(checkout, 'Cli'), folder / 'command')
             self.commands['host-hung'] = ['dotnet', folder / 'Compared.dll', name, 'hung']
@@ -209,7 +214,7 @@ def facts(events, fault, over, is_process):
             found['most runs to the end in one call'] = max(runs, found.get('most runs to the end in one call', 0))
     if not any(event == 'start' for _, event in events) and not is_process:
         found['worked'] = 'no'
-    for word, fact in ('result', 'returned or threw'), ('exit', 'exit code'):
+    for word, fact in ('result', 'returned or threw'), ('exit', 'exit code'), ('completed', 'completed at its stop'):
         if values := sorted({event.split()[1] for _, event in events if event.startswith(word)}):
             found[fact] = ', '.join(values)
     if alarms := [event for _, event in events if event.startswith('alarm')]:
@@ -339,7 +344,7 @@ def main():
     parser.add_argument('faults', nargs='*', metavar='FAULT', help=f'{", ".join(FAULTS)}; default: all')
     parser.add_argument('--former', default=FORMER, metavar='COMMIT')
     parser.add_argument('--today', default=str(ROOT), metavar='COMMIT')
-    parser.add_argument('--short', action='store_true', help='one process for each release, and the fault "hang"')
+    parser.add_argument('--short', action='store_true', help='two processes for each release, and the fault "hang"')
     parser.add_argument('--verbose', action='store_true', help='print all facts, as FORMER | TODAY')
     arguments = parser.parse_args()
     if unknown := set(arguments.faults) - set(FAULTS):
