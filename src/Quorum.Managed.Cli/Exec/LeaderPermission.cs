@@ -113,7 +113,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // Just after a term was lost, the election may still name this node as the leader.
     public override string ToString() => _next?.Exception?.InnerException?.Message
         ?? (_term is not null && election.Leader is { IsThisNode: true }
-            ? "this node leads no more"
+            ? "this node no longer leads"
             : LeaderWait.StateOf(election));
 
     // Returns when others may lead.

@@ -87,6 +87,79 @@ public sealed class ExplanationClusterTests : CorosyncFixture
         Assert.That(claims.Wrong, Is.Empty, $"seed {Seed}");
     }
 
+    [Test]
+    public async Task Whole_cluster_that_waits_for_all_is_told_that_the_vote_of_the_device_brings_quorum()
+    {
+        await using CorosyncCluster cluster = await StartWaitingForAllAsync("ffsplit");
+        await cluster.WaitMembersAsync([1], quorate: false);
+        await cluster.SignalArbiterAsync("KILL");
+        await cluster.StartNodeAsync(2);
+        await cluster.StartNodeAsync(3);
+        await cluster.WaitMembersAsync([1, 2, 3]);
+
+        Assert.That(
+            await ExplainAsync(cluster, 1, "3 of 4 votes"), Does.EndWith("With its vote there is quorum."));
+        await cluster.SignalArbiterAsync("START");
+        await cluster.WaitMembersAsync([1, 2, 3], quorate: true);
+    }
+
+    [Test]
+    public async Task Node_that_waits_for_all_is_not_promised_quorum_on_a_side_that_needs_the_device()
+    {
+        await using CorosyncCluster cluster = await StartWaitingForAllAsync("lms");
+        await cluster.WaitMembersAsync([1], quorate: true);
+        await cluster.StartNodeAsync(2);
+
+        Assert.That(
+            await ExplainAsync(cluster, 2, "4 of 5 votes"),
+            Does.Contain("node3 is absent; with wait_for_all quorum comes when it is back. "));
+        await cluster.StartNodeAsync(3);
+        await cluster.WaitMembersAsync([1, 2, 3], quorate: true);
+    }
+
+    // Three nodes with wait_for_all and a quorum device, of which only node 1 still runs.
+    private static async Task<CorosyncCluster> StartWaitingForAllAsync(string algorithm)
+    {
+        Corosync.RequireNetDevice(Assert.Ignore, Assert.Fail);
+        CorosyncCluster cluster = await CorosyncCluster.StartAsync(new()
+        {
+            Nodes = 3,
+            Transport = ClusterTransport.Udpu,
+            NetDevice = true,
+            DeviceAlgorithm = algorithm,
+            Quorum = Wait,
+            FileSystemSockets = true,
+        });
+        try
+        {
+            await cluster.StopAsync(3);
+            await cluster.StopAsync(2);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    // The node's explanation, as soon as it counts these votes.
+    private static async Task<string> ExplainAsync(CorosyncCluster cluster, int node, string votes)
+    {
+        await using ClusterViewReader reader =
+            new(new() { Endpoint = QuorumEndpoint.Path(cluster.Node(node).SocketPath) });
+        using CancellationTokenSource limit = new(TestSupport.Wait.Bound);
+        string text;
+        do
+        {
+            text = (await reader.ReadAsync()).Explain().Text;
+        }
+        while (!text.Contains(votes, StringComparison.Ordinal) && !limit.IsCancellationRequested);
+
+        Assert.That(text, Does.Contain(votes));
+        return text;
+    }
+
     private static string Join(params string[] options) => string.Join("; ", options);
 
     // Options alone and in pairs, with two to four nodes; votes that differ; a device.

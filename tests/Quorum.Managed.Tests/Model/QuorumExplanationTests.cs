@@ -183,6 +183,20 @@ public sealed class QuorumExplanationTests
     }
 
     [Test]
+    public void Whole_cluster_that_waits_for_all_needs_the_vote_of_the_device()
+    {
+        const VoteQuorumFlags Waiting = VoteQuorumFlags.WaitForAll | VoteQuorumFlags.DeviceRegistered;
+        Assert.That(
+            View("1 1 1 1", Waiting, quorate: false, device: 1).Explain().Text,
+            Is.EqualTo("4 of 5 votes, 1 short. The quorum device does not answer on this node, and has no vote. "
+                + "With its vote there is quorum."));
+        Assert.That(
+            View("1 1 1 | 1", Waiting, quorate: false, device: 1).Explain().Text,
+            Does.Not.Contain("With its vote"),
+            "a node is missing too");
+    }
+
+    [Test]
     public void Remedy_has_its_condition_and_there_is_none_with_quorum()
     {
         Assert.That(View("1 | 1 1").Explain().Remedy, Does

@@ -39,18 +39,17 @@ internal static class CpgErrors
         + "another ProcessId, or without the option.");
 
     public static QuorumException NotJoinedInTime(string group, TimeSpan timeout) => NotInTime(
-        FormattableString.Invariant(
-            $"This process did not become a member of {group} within {timeout.TotalSeconds:0.#######} s. "));
+        $"This process did not become a member of {group} within {timeout.TotalSeconds:0.#######} s. ");
 
     public static QuorumException NotLeftInTime(string group, TimeSpan timeout) => NotInTime(
-        FormattableString.Invariant(
-            $"corosync did not confirm within {timeout.TotalSeconds:0.#######} s that this process left {group}. "));
+        $"corosync did not confirm within {timeout.TotalSeconds:0.#######} s that this process left {group}. ");
 
-    private static QuorumException NotInTime(string what) => new(
+    private static QuorumException NotInTime(FormattableString what) => new(
         CorosyncError.TryAgain,
         Errno.ETIMEDOUT,
         IpcStage.Request,
-        what + "It may be forming a ring, stopped or overloaded. The connection is closed: try again on a new one.");
+        FormattableString.Invariant(what)
+        + "It may be forming a ring, stopped or overloaded. The connection is closed: try again on a new one.");
 
     public static QuorumException TooLong(CpgFragmentEvent part, int most) => new(
         CorosyncError.TooBig,
