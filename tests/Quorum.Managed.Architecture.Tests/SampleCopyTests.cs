@@ -26,7 +26,7 @@ public sealed class SampleCopyTests
                 --storage-driver vfs --runtime runc --log-level=fatal "$@"
         }
         mkdir base
-        cp --parents -L $(ldd out/Callbacks | grep -o '/[^ ]*') base
+        cp --parents -L $(ldd bin/image/Callbacks | grep -o '/[^ ]*') base
         tar -C base -c . | podman import - docker.io/library/debian:stable-slim >/dev/null
 
         """;
