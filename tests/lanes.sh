@@ -15,6 +15,7 @@ export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export UseSharedCompilation=true
 # Also test the semaphores of a newer musl than this machine's.
 [[ $mode != ci && $mode != all ]] || export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/versions/musl-cc.sh}
+[[ $mode == all ]] || export QUORUM_TEST_ONE_PLATFORM=1
 # What "time" prints: the seconds of processors that a command and what it waited for have used.
 TIMEFORMAT='%0U %0S'
 
@@ -33,7 +34,7 @@ build() { # SOLUTION
     # The analyzers take more than half of the compiler's time.
     local analyzers=false
     [[ $mode != ci && $mode != all ]] || analyzers=true
-    dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ||
+    dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} ||
         { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
     export DOTNET_TC_CallCountingDelayMs=3000
 }
@@ -81,7 +82,8 @@ add_other_projects() { # SOLUTION
 
 # With arguments of dotnet test, the lanes run one after the other.
 run_in_order() { # [arguments of dotnet test]
-    local entry
+    local entry file before
+    before=$(election_files)
     for entry in "${order[@]}"; do
         if [[ $entry == [a-z]* ]]; then
             "$entry"
@@ -93,7 +95,12 @@ run_in_order() { # [arguments of dotnet test]
         fi
     done
     wait
+    for file in $(election_files | grep -vxF "$before"); do fail elections "a test left $file behind"; done
 }
+
+# An election keeps its last fencing token in such a file. A test gives its election a name that no real one has, and
+# deletes the file. So a new file shows a test that might write into the file of a real election.
+election_files() { compgen -G '/dev/shm/quorum_managed.election.*'; }
 
 # Prints the filter that selects the tests of a lane. It is empty if the lane has all tests of its project.
 filter_of() { # LANE

@@ -18,14 +18,6 @@ public sealed class CompatibilityTests
         new[] { "AspNetCore", "Hosting", "OpenTelemetry", "Testing" }.Select(static name =>
             $"""<PackageReference Include="Quorum.Managed.{name}" Version="{Architecture.Tests.Build.Version}" />"""));
 
-    // The programs take part in two elections, which leave their last fencing token in /dev/shm. A file that is there
-    // already may belong to a real election, and must stay.
-    private readonly string[] _memory =
-    [
-        .. new[] { "old", "billing" }.Select(static name => "/dev/shm/quorum_managed.election." + name)
-            .Where(static path => !File.Exists(path)),
-    ];
-
     // What the build of all projects has said.
     private string _output = "";
 
@@ -37,9 +29,6 @@ public sealed class CompatibilityTests
         from sample in Directory.GetDirectories(Old, "*", SearchOption.AllDirectories)
         where Path.GetFileName(Path.GetDirectoryName(sample)) == "samples"
         select Path.GetRelativePath(Old, sample);
-
-    [OneTimeTearDown]
-    public void DeleteMemory() => Array.ForEach(_memory, File.Delete);
 
     // Each program twice: with the packages of this build, and with the libraries of its commit. Then the samples. One
     // build for all, because each start of the build takes seconds. It goes on after a project that fails.
@@ -64,7 +53,7 @@ public sealed class CompatibilityTests
         string solution = Path.Combine(Projects, "Old.slnx");
         string list = string.Concat(projects.Select(static project => $"<Project Path=\"{project}\" />"));
         await File.WriteAllTextAsync(solution, $"<Solution>{list}</Solution>");
-        _output = (await PackageFeed.EndAsync("dotnet", "build", solution, "-c", "Release", "-nologo")).Output;
+        _output = (await PackageFeed.EndAsync(PackageFeed.BuildOf(solution))).Output;
     }
 
     [TestCaseSource(nameof(Commits))]
@@ -194,6 +183,9 @@ public sealed class CompatibilityTests
         string name = kind + commit;
         Directory.CreateDirectory(Path.Combine(Projects, name));
         await File.WriteAllTextAsync(
+            Path.Combine(Projects, name, "Program.cs"),
+            PackageFeed.WithOwnElections(await File.ReadAllTextAsync($"{Old}/{commit}/Program.cs")));
+        await File.WriteAllTextAsync(
             Path.Combine(Projects, name, name + ".csproj"),
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
@@ -205,7 +197,6 @@ public sealed class CompatibilityTests
                 <DefineConstants>{(kind == "then" ? "BINARY" : "")}</DefineConstants>
               </PropertyGroup>
               <ItemGroup>
-                <Compile Include="{Old}/{commit}/Program.cs" />
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
                 <PackageReference Include="OpenTelemetry.Extensions.Hosting" Version="1.20.1" />
                 {references}

@@ -11,6 +11,7 @@ namespace Quorum.Managed.Architecture.Tests;
 public static partial class PackageFeed
 {
     private static readonly Lazy<Task> Packing = new(PackAllAsync);
+    private static readonly string OwnName = $"-copy-{Environment.ProcessId}";
     private static string _mapping = "";
 
     /// <summary>The packages that a release has.</summary>
@@ -41,7 +42,15 @@ public static partial class PackageFeed
         {
             Directory.Delete(Folder, recursive: true);
         }
+
+        Array.ForEach(Directory.GetFiles("/dev/shm", "quorum_managed.election.*" + OwnName), File.Delete);
     }
+
+    /// <summary>
+    /// Gives the elections in a program's source names of their own. An election keeps its last fencing token in
+    /// /dev/shm, where a real election of this machine may have the name that the program uses.
+    /// </summary>
+    public static string WithOwnElections(string source) => ElectionName().Replace(source, "$0" + OwnName);
 
     /// <summary>Packs, if that was not done yet.</summary>
     public static Task PackAsync() => Packing.Value;
@@ -61,6 +70,10 @@ public static partial class PackageFeed
     /// <summary>Builds the project of a folder into its folder <c>out</c>, and returns what the build says.</summary>
     public static Task<string> BuildAsync(string project) =>
         RunAsync("dotnet", "build", project, "-nologo", "-o", Path.Combine(project, "out"));
+
+    /// <summary>The command that builds a solution, in one process: each further one takes seconds to start.</summary>
+    public static string[] BuildOf(string solution) =>
+        ["dotnet", "build", solution, "-c", "Release", "-nologo", "-m:1"];
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public static async Task<string> RunAsync(params string[] command)
@@ -120,4 +133,7 @@ public static partial class PackageFeed
     // "  1.  nuget.org [Enabled]"
     [GeneratedRegex(@"^ *\d+\. +(?<name>.*) \[Enabled\]", RegexOptions.Multiline)]
     private static partial Regex SourceName();
+
+    [GeneratedRegex("""(?<=")(?:billing|old)(?=")""")]
+    private static partial Regex ElectionName();
 }

@@ -50,7 +50,9 @@ public sealed class SampleCopyTests
             string copy = Directory.CreateDirectory(Path.Combine(Copies, sample)).FullName;
             foreach (string file in Directory.GetFiles(Path.Combine(Repository.Root, "samples", sample)))
             {
-                File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+                await File.WriteAllTextAsync(
+                    Path.Combine(copy, Path.GetFileName(file)),
+                    PackageFeed.WithOwnElections(await File.ReadAllTextAsync(file)));
             }
         }
 
@@ -60,7 +62,7 @@ public sealed class SampleCopyTests
             Samples.Append("Writer").Select(static name => $"<Project Path=\"{name}/{name}.csproj\" />");
         string solution = Path.Combine(Copies, "Copies.slnx");
         await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects)}</Solution>");
-        await PackageFeed.RunAsync("dotnet", "build", solution, "-c", "Release", "-nologo");
+        await PackageFeed.RunAsync(PackageFeed.BuildOf(solution));
     }
 
     [Test]

@@ -159,6 +159,8 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _client.Dispose();
+        // A command of --on-change or a crm_mon that hangs would outlive a gateway that is killed.
+        Process.KillWithDescendants();
         await Process.DisposeAsync();
     }
 

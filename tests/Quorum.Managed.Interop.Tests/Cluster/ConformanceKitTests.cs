@@ -27,6 +27,7 @@ public sealed class ConformanceKitTests
 
     [TestCase(ClusterIpc.SharedMemory)]
     [TestCase(ClusterIpc.Socket)]
+    [NotWith(Surroundings.Bullseye, "corosync 3.1.2 never answers cfg's TRACKSTOP, which is one of the steps.")]
     public async Task Real_corosync_takes_every_step_of_the_conversation(ClusterIpc ipc)
     {
         Corosync.RequireWithLibraries(Assert.Ignore, Assert.Fail);

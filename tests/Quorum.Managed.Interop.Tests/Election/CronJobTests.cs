@@ -74,7 +74,8 @@ public sealed class CronJobTests : DefaultTimingFixture
             CommandResult result = await end;
             int node = nodes[Array.IndexOf(ends, end)];
             Assert.That((result.ExitCode, result.Output, result.Error), Is.EqualTo((0, "", "")), "it runs quietly");
-            CommandResult leaders = await QuorumCli.RunAsync(Cluster.Node(node), "leaders", Name);
+            CommandResult leaders = await QuorumCli.RunAsync(Cluster.Node(node), "leaders", Name, "--timeout", "1m");
+            Assert.That(leaders.ExitCode, Is.Zero, leaders.Error);
             Assert.That(leaders.Output, Does.Contain("node" + node.ToString(CultureInfo.InvariantCulture)));
             Assert.That(ends.Count(static each => each.IsCompleted), Is.EqualTo(1), "it runs on one node");
             return node;
