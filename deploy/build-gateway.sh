@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds quorum-gateway as one file, compiled ahead. The file needs the C library of the machine that builds it, or a
+# Builds quorum-gateway as one file, with Native AOT. The file needs the C library of the machine that builds it, or a
 # newer one, and no .NET.
 #
 #   deploy/build-gateway.sh [DIRECTORY [PLATFORM]]    writes DIRECTORY/quorum-gateway; default: artifacts/gateway

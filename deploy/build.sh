@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the quorum command as one statically linked file, compiled ahead. The file needs no .NET, no C library and no
+# Builds the quorum command as a static binary, compiled with Native AOT. The binary needs no .NET, no C library and no
 # other file, so that it runs in an empty container.
 #
 #   deploy/build.sh [DIRECTORY [PLATFORM]]    writes DIRECTORY/quorum; default: artifacts/static, this platform

@@ -108,7 +108,7 @@ public sealed class QuorumSimulator : IAsyncDisposable
         _ = new CmapGetRequest(key); // checks the key
         if (value?.ToBytes().Length > ReceivedCmapGet.LargestRoom)
         {
-            throw new ArgumentException($"A value has at most {ReceivedCmapGet.LargestRoom} bytes.", nameof(value));
+            throw new ArgumentException($"The value exceeds {ReceivedCmapGet.LargestRoom} bytes.", nameof(value));
         }
 
         lock (Cluster.Mutex)

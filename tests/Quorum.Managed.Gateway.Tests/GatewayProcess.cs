@@ -29,7 +29,7 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
 
     /// <summary>
     /// The program, in the configuration of these tests. QUORUM_TEST_GATEWAY names another, for example one that is
-    /// compiled ahead.
+    /// compiled with Native AOT.
     /// </summary>
     public static string Program { get; } = Environment.GetEnvironmentVariable("QUORUM_TEST_GATEWAY") ?? Path.Combine(
         Repository.Root,

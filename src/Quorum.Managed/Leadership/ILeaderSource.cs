@@ -11,10 +11,9 @@ internal interface ILeaderSource
     Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken);
 }
 
-// What a process asks for that wants to lead.
-// TokenAbove: the token must be higher than this.
-// Grace: what the user has set for the work; null for the default. A grace that cannot fit is refused at once.
-// Report: gets errors that may pass, such as a lost connection, and null when they have passed.
+// The request of a process that wants to lead. TokenAbove: the token must be higher than this. Grace: what the user has
+// set for the work; null for the default. A grace that cannot fit is refused at once. Report: gets errors that may
+// pass, such as a lost connection, and null when they have passed.
 internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, Action<Exception?> Report);
 
 // The time for which this process leads. Any thread may use it at any time.

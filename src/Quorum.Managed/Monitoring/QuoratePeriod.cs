@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorum.Managed;
 
-// The end of a quorate period, told to the work that the library runs and to its users apart: a callback of a user's
-// may block, and must not hold up the end of the work.
+// A quorate period. It has two cancellation tokens, one for the work that the library runs and one for users, so that a
+// user's blocking callback cannot delay the end of the work.
 [SuppressMessage("Design", "CA1001", Justification = "Users keep the tokens. A source without a timer owns nothing.")]
 internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePeriod? before) : IActingPeriod
 {
@@ -32,7 +32,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
     // For QuorumMonitor.QuorumLost.
     public CancellationToken Users => _users.Token;
 
-    // Of all periods up to this one: whoever reads a loss may hold the token of an earlier period.
+    // Whether this period and all earlier ones have ended. A reader may still hold the token of an earlier period.
     public bool HasEnded =>
         _work.IsCancellationRequested && _users.IsCancellationRequested && _before is not { HasEnded: false };
 

@@ -7,7 +7,7 @@ namespace Quorum.Managed.Cli.Tests;
 // The built command as a process of its own.
 internal static class CommandProcess
 {
-    // QUORUM_TEST_COMMAND names another build, such as the static file: it starts in a thirtieth of the time.
+    // QUORUM_TEST_COMMAND names another build, such as the static binary: it starts in a thirtieth of the time.
     public static string? Other { get; } =
         Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? file : null;
 

@@ -7,7 +7,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// <summary>The quorum command as a process in a node.</summary>
 internal static class QuorumCli
 {
-    // QUORUM_TEST_COMMAND names another build of the command, such as the static file for another machine.
+    // QUORUM_TEST_COMMAND names another build of the command, such as the static binary for another machine.
     private static readonly string? Other =
         Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? file : null;
 

@@ -4,7 +4,7 @@ namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>
 /// The commands of the pages about containers, as written. Only the compilation is not repeated: deploy/build.sh copies
-/// the static file that this process has made.
+/// the static binary that this process has made.
 /// </summary>
 [Category(Lane.StaticBinary)]
 [NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]

@@ -56,7 +56,7 @@ internal sealed class CpgFragments(int most)
         return whole;
     }
 
-    // Those who left do not finish their messages.
+    // Members that have left will never finish their messages.
     public void Forget(ReadOnlySpan<CpgMember> left)
     {
         lock (_unfinished)
