@@ -34,7 +34,10 @@ build() { # SOLUTION
     # The analyzers take more than half of the compiler's time.
     local analyzers=false
     [[ $mode != ci && $mode != all ]] || analyzers=true
-    dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} ||
+    # The compiler collects its garbage less often with these settings, and keeps them for the builds of the tests.
+    # .ci/run sets QUORUM_RESTORED.
+    DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000 \
+        dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} ||
         { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
     export DOTNET_TC_CallCountingDelayMs=3000
 }

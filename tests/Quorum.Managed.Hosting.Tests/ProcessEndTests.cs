@@ -5,6 +5,7 @@ namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>When the library ends a process, and when it does not. Each case is a process of HungHost.</summary>
 [Parallelizable(ParallelScope.Children)]
+[Category(Lane.Slow)]
 public sealed class ProcessEndTests
 {
     private const string Ends = "The library ends this process";
