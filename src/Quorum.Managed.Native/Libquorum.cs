@@ -11,17 +11,10 @@ internal static unsafe class Libquorum
 {
     private static Result BadHandle => new(CorosyncError.BadHandle);
 
-    private static Result NullPointer => new(CorosyncError.InvalidParam);
-
     [UnmanagedCallersOnly(EntryPoint = "managed_initialize")]
     public static Result Initialize(
         ulong* handle, QuorumModel model, nint quorumCallback, nint nodeListCallback, uint* type, nint context)
     {
-        if (handle is null || type is null)
-        {
-            return NullPointer;
-        }
-
         try
         {
             Finalizers.RunIfDue();
@@ -90,7 +83,7 @@ internal static unsafe class Libquorum
         {
             if (state.Variable == 0)
             {
-                return NullPointer;
+                return new Result(CorosyncError.InvalidParam);
             }
 
             *(T*)state.Variable = state.Read(client);

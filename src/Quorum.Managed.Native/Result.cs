@@ -19,7 +19,7 @@ internal readonly record struct Result(CorosyncError Error, int Cause = 0)
             new(Errno.ToCorosyncError(errno), errno),
         QuorumException known => new(known.Error, known.Errno),
         ObjectDisposedException => new(CorosyncError.BadHandle),
-        OutOfMemoryException => new(CorosyncError.NoMemory),
+        _ when failure.GetBaseException() is OutOfMemoryException => new(CorosyncError.NoMemory),
         _ => new(CorosyncError.Library),
     };
 }

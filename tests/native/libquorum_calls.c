@@ -4,10 +4,12 @@
 //   libquorum_calls functions    every function, flag and error of a daemon that runs
 //   libquorum_calls changes      callbacks through a cut and a heal, a daemon that hangs, and a daemon that dies
 //   libquorum_calls connect      one attempt with each model
+//   libquorum_calls nulls        a null pointer for each pointer, in a child that may crash
 //
 // After a line that begins with "?", the program waits for a line of input, so that the test can do what it asks for.
 #define _GNU_SOURCE
 #include <corosync/quorum.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define SHOW(call) printf("%s = %d\n", #call, (int)(call))
@@ -177,6 +180,43 @@ static void functions(void)
     SHOW(fcntl(first, F_GETFD));
     finalize(handle);
     SHOW(fcntl(first, F_GETFD));
+
+    // The program is not linked with libcorosync_common, which has this function for corosync's library.
+    const char *(*text)(int) = dlsym(RTLD_DEFAULT, "cs_strerror");
+    for (int error = -1; error <= 101; error++) printf("%d: %s\n", error, text ? text(error) : "no cs_strerror");
+}
+
+static void leave(int number) { _exit(128 + number); }
+
+#define SHOW_IN_CHILD(call) ({ \
+    int status; \
+    if (fork() == 0) { \
+        signal(SIGSEGV, leave); \
+        _exit(quorum_initialize(&handle, NULL, &type) == CS_OK ? (int)(call) : 0); \
+    } \
+    wait(&status); \
+    if (WEXITSTATUS(status) == 128 + SIGSEGV) printf("%s crashes\n", #call); \
+    else printf("%s = %d\n", #call, WEXITSTATUS(status)); \
+})
+
+static void nulls(void)
+{
+    quorum_handle_t handle;
+    uint32_t type;
+    SHOW_IN_CHILD(quorum_initialize(NULL, NULL, &type));
+    SHOW_IN_CHILD(quorum_initialize(&handle, NULL, NULL));
+    for (int model = QUORUM_MODEL_V0; model <= QUORUM_MODEL_V1; model++) {
+        SHOW_IN_CHILD(quorum_model_initialize(NULL, model, NULL, &type, NULL));
+        SHOW_IN_CHILD(quorum_model_initialize(&handle, model, NULL, NULL, NULL));
+    }
+
+    SHOW_IN_CHILD(quorum_getquorate(handle, NULL));
+    SHOW_IN_CHILD(quorum_fd_get(handle, NULL));
+    SHOW_IN_CHILD(quorum_context_get(handle, NULL));
+    SHOW_IN_CHILD(quorum_context_set(handle, NULL));
+    SHOW_IN_CHILD(quorum_getquorate(0, NULL));
+    SHOW_IN_CHILD(quorum_fd_get(0, NULL));
+    SHOW_IN_CHILD(quorum_context_get(0, NULL));
 }
 
 static void follow(quorum_handle_t handle, uint32_t members, uint32_t quorate)
@@ -224,6 +264,7 @@ int main(int count, char **arguments)
     if (strcmp(what, "functions") == 0) functions();
     else if (strcmp(what, "changes") == 0) changes();
     else if (strcmp(what, "connect") == 0) open_handle(OLD), open_handle(V1);
+    else if (strcmp(what, "nulls") == 0) nulls();
     else return 64;
     return 0;
 }

@@ -1,4 +1,5 @@
-// Does to our libquorum what programs do to a library. LibquorumGuestTests runs each case beside a quorate corosync.
+// Does to our libquorum what programs do to a library. LibquorumGuestTests runs each case beside a quorate corosync,
+// and deploy/check-libquorum.sh runs some beside the simulator.
 //
 //   libquorum_guest CASE [COUNT]    prints "ok", or the condition that does not hold
 #define _GNU_SOURCE
@@ -6,6 +7,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <locale.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -16,7 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -181,6 +187,48 @@ static void signals(void)
     }
 }
 
+// What a process has only once, apart from signals.
+struct process {
+    int descriptors, threads, is_dumpable, policy;
+    long seeded[3];
+    mode_t mask;
+    char name[16], folder[256], locale[64];
+    char **variables;
+    cpu_set_t processors;
+    struct rlimit limits[RLIM_NLIMITS];
+};
+
+static void describe(struct process *process)
+{
+    memset(process, 0, sizeof *process);
+    process->descriptors = entries("/proc/self/fd");
+    process->threads = entries("/proc/self/task");
+    process->is_dumpable = prctl(PR_GET_DUMPABLE);
+    process->policy = sched_getscheduler(0);
+    process->seeded[0] = lrand48(), process->seeded[1] = random(), process->seeded[2] = rand();
+    umask(process->mask = umask(0));
+    prctl(PR_GET_NAME, process->name);
+    CHECK(getcwd(process->folder, sizeof process->folder));
+    snprintf(process->locale, sizeof process->locale, "%s", setlocale(LC_ALL, NULL));
+    process->variables = environ;
+    sched_getaffinity(0, sizeof process->processors, &process->processors);
+    for (int i = 0; i < RLIM_NLIMITS; i++) getrlimit(i, &process->limits[i]);
+}
+
+static void process_stays_as_it_was(void)
+{
+    struct process before, after;
+    srand48(42), srandom(42);
+    describe(&before);
+    srand48(42), srandom(42);
+    collect_garbage(NULL);
+    describe(&after);
+    CHECK(after.descriptors == before.descriptors);
+    CHECK(after.seeded[0] == before.seeded[0]);
+    CHECK(memcmp(&after, &before, sizeof after) == 0);
+    CHECK(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
+}
+
 static void jump_out(int number) { siglongjmp(way_out, number); }
 static void crash(void) { *(volatile char *)mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1; }
 
@@ -273,6 +321,28 @@ static void forks(void)
     use(shared);
 }
 
+// Brings two events, as each new ring does. When the daemon has answered the next request, it has sent both.
+static void cause_events(void)
+{
+    CHECK(quorum_trackstart(shared, CS_TRACK_CURRENT) == CS_OK);
+    ask(shared);
+}
+
+static void dispatch_to_quorum_event(void)
+{
+    int before = callbacks;
+    CHECK(quorum_dispatch(shared, CS_DISPATCH_ALL) == CS_OK && callbacks == before + 1);
+}
+
+static void fork_shares_events(void)
+{
+    shared = open_handle();
+    cause_events();
+    CHECK(quorum_dispatch(shared, CS_DISPATCH_ONE) == CS_OK && callbacks == 0);
+    in_child(dispatch_to_quorum_event);
+    for (int i = 0; i < 3; i++) cause_events(), dispatch_to_quorum_event();
+}
+
 static void becomes_daemon(void)
 {
     shared = open_handle();
@@ -285,6 +355,7 @@ static void is_refused(void)
     int quorate = 0;
     quorum_handle_t handle;
     CHECK(quorum_getquorate(shared, &quorate) == CS_ERR_LIBRARY && try_open(&handle) == CS_ERR_LIBRARY);
+    CHECK(errno == ENOTRECOVERABLE);
 }
 
 static void fork_beside_threads(void)
@@ -361,15 +432,35 @@ static void keeps_errno(void)
     CHECK(errno == EDOM);
 }
 
-static void null_pointers(void)
+static void (*before_wait)(struct pollfd *);
+
+// Takes the place of the C library's, in which quorum_dispatch waits.
+int poll(struct pollfd *descriptors, nfds_t length, int limit)
 {
-    uint32_t type;
-    CHECK(quorum_initialize(NULL, NULL, &type) == CS_ERR_INVALID_PARAM);
-    CHECK(quorum_initialize(&shared, NULL, NULL) == CS_ERR_INVALID_PARAM);
-    shared = open_handle();
-    CHECK(quorum_getquorate(shared, NULL) == CS_ERR_INVALID_PARAM);
-    CHECK(quorum_fd_get(shared, NULL) == CS_ERR_INVALID_PARAM);
-    CHECK(quorum_context_get(shared, NULL) == CS_ERR_INVALID_PARAM);
+    if (before_wait) before_wait(descriptors);
+    struct timespec time = { limit / 1000, limit % 1000 * 1000000 };
+    return ppoll(descriptors, length, limit < 0 ? NULL : &time, NULL);
+}
+
+// If the descriptor were ready without an event, or not ready with one, dispatch would spin or be late.
+static void check_wait(struct pollfd *descriptor)
+{
+    before_wait = NULL;
+    CHECK(poll(descriptor, 1, 0) == 0);
+    cause_events();
+    CHECK(poll(descriptor, 1, 0) == 1 && descriptor->revents == POLLIN);
+}
+
+static void closed_descriptor(void)
+{
+    for (int is_reused = 0; is_reused <= 1; is_reused++) {
+        int number, file = open("/dev/null", O_RDONLY);
+        shared = open_handle();
+        CHECK(quorum_fd_get(shared, &number) == CS_OK && (is_reused ? dup2(file, number) : close(number)) >= 0);
+        before_wait = check_wait;
+        CHECK(quorum_dispatch(shared, CS_DISPATCH_ONE) == CS_OK && !before_wait);
+        CHECK(quorum_finalize(shared) == CS_OK && (fcntl(number, F_GETFD) >= 0) == is_reused);
+    }
 }
 
 // Each step of connecting fails once, and the first attempt has no descriptor even to start .NET with.
@@ -388,13 +479,81 @@ static void few_descriptors(void)
     CHECK(setrlimit(RLIMIT_NOFILE, &limit) == 0 && entries("/proc/self/fd") == open_before);
 }
 
-static void little_address_space(void)
+static void start_under_rising_limit(int resource, rlim_t first, rlim_t step)
 {
-    struct rlimit limit = { 20 << 20, RLIM_INFINITY };
-    for (cs_error_t error; setrlimit(RLIMIT_AS, &limit) == 0 && (error = try_open(&shared)) != CS_OK;) {
-        CHECK(error == CS_ERR_NO_MEMORY && (limit.rlim_cur += 1 << 20) <= 100 << 20);
+    struct rlimit limit = { first, RLIM_INFINITY };
+    for (cs_error_t error; setrlimit(resource, &limit) == 0 && (error = try_open(&shared)) != CS_OK;) {
+        CHECK(error == CS_ERR_NO_MEMORY && (limit.rlim_cur += step) <= 100 << 20);
     }
     collect_garbage(NULL);
+}
+
+static void little_address_space(void) { start_under_rising_limit(RLIMIT_AS, 20 << 20, 1 << 20); }
+static void little_data(void) { start_under_rising_limit(RLIMIT_DATA, 64 << 10, 64 << 10); }
+
+// Connections and errors make garbage, so the first collection comes while there is no memory.
+static void *call_without_memory(void *unused)
+{
+    sem_wait(&is_ready);
+    for (int i = 0; i < 1000; i++) {
+        quorum_handle_t handle;
+        int quorate = 0;
+        cs_error_t error = try_open(&handle);
+        CHECK(error == CS_ERR_NO_MEMORY || (error == CS_OK && quorum_finalize(handle) == CS_OK));
+        error = quorum_trackstop(shared);
+        CHECK(error == CS_ERR_NO_MEMORY || error == CS_ERR_NOT_EXIST || error == CS_OK);
+        error = quorum_getquorate(shared, &quorate);
+        CHECK(error == CS_ERR_NO_MEMORY || (error == CS_OK && quorate == 1));
+    }
+    return NULL;
+}
+
+static void use_up_memory(int resource)
+{
+    shared = open_handle();
+    pthread_t newcomer = start(call_without_memory);
+    CHECK(setrlimit(resource, &(struct rlimit){ 200 << 20, RLIM_INFINITY }) == 0);
+    for (size_t size = 1 << 24; size >= 16; size /= 2) {
+        for (void *volatile block; (block = malloc(size));) {}
+    }
+
+    sem_post(&is_ready);
+    join(newcomer);
+    sem_post(&is_ready);
+    call_without_memory(NULL);
+    CHECK(setrlimit(resource, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) == 0);
+    use(shared);
+    collect_garbage(NULL);
+}
+
+static void no_address_space_left(void) { use_up_memory(RLIMIT_AS); }
+static void no_data_left(void) { use_up_memory(RLIMIT_DATA); }
+
+// A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits
+// when it has no descriptor left.
+static void many_handles(void)
+{
+    CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 16384, 16384 }) == 0);
+    for (int i = 0; i < 4096; i++) {
+        int lowest = dup(0);
+        close(lowest);
+        shared = open_handle();
+        for (int k = 0; k < 8; k++) shutdown(lowest + k, SHUT_RDWR);
+    }
+
+    quorum_handle_t handle;
+    CHECK(try_open(&handle) == CS_ERR_NO_MEMORY && quorum_finalize(shared) == CS_OK);
+    collect_garbage(NULL);
+    CHECK(try_open(&handle) == CS_OK && try_open(&handle) == CS_ERR_NO_MEMORY);
+}
+
+// As cluster daemons do.
+static void locked_memory(void)
+{
+    int descriptors = entries("/proc/self/fd");
+    CHECK(mlockall(MCL_CURRENT | MCL_FUTURE) == 0);
+    collect_garbage(NULL);
+    CHECK(entries("/proc/self/fd") == descriptors);
 }
 
 // Root's threads are not counted, so this runs as another user.
@@ -446,8 +605,10 @@ int main(int length, char **arguments)
         CASE(signals), CASE(own_handlers), CASE(longjmp_from_callback), CASE(cancel), CASE(finalize_while_dispatching),
         CASE(call_from_handler), CASE(forks), CASE(becomes_daemon), CASE(fork_beside_threads), CASE(small_stacks),
         CASE(coroutine), CASE(threads_on_one_handle), CASE(exit_beside_threads), CASE(finalize_in_destructors),
-        CASE(keeps_errno), CASE(null_pointers), CASE(few_descriptors), CASE(little_address_space),
-        CASE(no_more_threads), CASE(without_proc), CASE(no_leak),
+        CASE(keeps_errno), CASE(closed_descriptor), CASE(few_descriptors), CASE(little_address_space),
+        CASE(little_data), CASE(no_address_space_left), CASE(no_data_left), CASE(many_handles), CASE(locked_memory),
+        CASE(no_more_threads), CASE(without_proc), CASE(no_leak), CASE(process_stays_as_it_was),
+        CASE(fork_shares_events),
     };
     setvbuf(stdout, NULL, _IONBF, 0);
     sem_init(&is_ready, 0, 0);

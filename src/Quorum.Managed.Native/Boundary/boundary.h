@@ -1,9 +1,12 @@
-// What the two C files and Libquorum.cs have in common.
+// What the C files and Libquorum.cs have in common.
 #include <stdbool.h>
 #include <stdint.h>
 
 // The values of cs_error_t that are returned from C.
 enum { OK = 1, ERR_LIBRARY = 2, ERR_TRY_AGAIN = 6, ERR_INVALID_PARAM = 7, ERR_NO_MEMORY = 8, ERR_BUSY = 10 };
+
+// About 8,000 handles fill .NET's heap, and the garbage collector crashes when it is full.
+enum { MOST_HANDLES = 4096 };
 
 // Result.cs
 struct result {
@@ -39,6 +42,14 @@ struct result managed_fd_get(uint64_t handle, int *fd);
 struct result managed_context_get(uint64_t handle, void **context);
 struct result managed_context_set(uint64_t handle, void *context);
 struct result managed_take(uint64_t handle, struct notification *next);
+
+// descriptors.c: managed_fd_get and managed_finalize, with a descriptor of the program's own.
+struct result give_descriptor(uint64_t handle, int *fd);
+struct result finalize_with_descriptor(uint64_t handle);
+
+// memory.c
+bool has_memory_to_start(void);
+bool has_memory_for_thread(void);
 
 // What the program's thread was like before it entered .NET.
 struct visit {

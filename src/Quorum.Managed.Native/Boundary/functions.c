@@ -4,6 +4,7 @@
 // longjmp or by a C++ exception, and a thread that waits for an event may be cancelled. .NET survives none of these.
 #include <errno.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stddef.h>
 
 #include "boundary.h"
@@ -11,7 +12,7 @@
 #define CALL(function, ...) ({ \
     struct visit visit; \
     int entered = runtime_enter(&visit); \
-    entered == OK ? runtime_leave(&visit, managed_##function(__VA_ARGS__)) : entered; \
+    entered == OK ? runtime_leave(&visit, function(__VA_ARGS__)) : entered; \
 })
 
 enum { MODEL_V0, MODEL_V1 };
@@ -23,25 +24,44 @@ struct model_data {
     void *quorum, *node_list;
 };
 
+static atomic_int open_handles;
+
+static int initialize(uint64_t *handle, int model, void *quorum, void *node_list, uint32_t *type, void *context)
+{
+    uint32_t unwanted;
+    if (!handle) return ERR_INVALID_PARAM;
+    int error = ++open_handles > MOST_HANDLES
+        ? ERR_NO_MEMORY
+        : CALL(managed_initialize, handle, model, quorum, node_list, type ? type : &unwanted, context);
+    if (error != OK) open_handles--;
+    return error;
+}
+
 int quorum_initialize(uint64_t *handle, void **callbacks, uint32_t *type)
 {
-    return CALL(initialize, handle, MODEL_V0, callbacks ? *callbacks : NULL, NULL, type, NULL);
+    return initialize(handle, MODEL_V0, callbacks ? *callbacks : NULL, NULL, type, NULL);
 }
 
 int quorum_model_initialize(uint64_t *handle, int model, struct model_data *data, uint32_t *type, void *context)
 {
     if (model != MODEL_V0 && model != MODEL_V1) return ERR_INVALID_PARAM;
     void *node_list = data && model == MODEL_V1 ? data->node_list : NULL;
-    return CALL(initialize, handle, model, data ? data->quorum : NULL, node_list, type, context);
+    return initialize(handle, model, data ? data->quorum : NULL, node_list, type, context);
 }
 
-int quorum_finalize(uint64_t handle) { return CALL(finalize, handle); }
-int quorum_getquorate(uint64_t handle, int *quorate) { return CALL(getquorate, handle, quorate); }
-int quorum_trackstart(uint64_t handle, unsigned flags) { return CALL(trackstart, handle, flags); }
-int quorum_trackstop(uint64_t handle) { return CALL(trackstop, handle); }
-int quorum_fd_get(uint64_t handle, int *fd) { return CALL(fd_get, handle, fd); }
-int quorum_context_get(uint64_t handle, void **context) { return CALL(context_get, handle, context); }
-int quorum_context_set(uint64_t handle, void *context) { return CALL(context_set, handle, context); }
+int quorum_finalize(uint64_t handle)
+{
+    int error = CALL(finalize_with_descriptor, handle);
+    if (error == OK) open_handles--;
+    return error;
+}
+
+int quorum_getquorate(uint64_t handle, int *quorate) { return CALL(managed_getquorate, handle, quorate); }
+int quorum_trackstart(uint64_t handle, unsigned flags) { return CALL(managed_trackstart, handle, flags); }
+int quorum_trackstop(uint64_t handle) { return CALL(managed_trackstop, handle); }
+int quorum_fd_get(uint64_t handle, int *fd) { return CALL(give_descriptor, handle, fd); }
+int quorum_context_get(uint64_t handle, void **context) { return CALL(managed_context_get, handle, context); }
+int quorum_context_set(uint64_t handle, void *context) { return CALL(managed_context_set, handle, context); }
 
 static void call_back(uint64_t handle, struct notification *n)
 {
@@ -65,7 +85,7 @@ static void wait_for_event(uint64_t handle)
 {
     int before = errno;
     struct pollfd events = { .fd = -1, .events = POLLIN };
-    int limit = CALL(fd_get, handle, &events.fd) == OK ? 2000 : 10;
+    int limit = CALL(managed_fd_get, handle, &events.fd) == OK ? 2000 : 10;
     poll(&events, 1, limit);
     errno = before;
 }
@@ -75,12 +95,14 @@ int quorum_dispatch(uint64_t handle, int flags)
     if (flags < DISPATCH_ONE || flags > DISPATCH_ONE_NONBLOCKING) return ERR_INVALID_PARAM;
     for (;;) {
         struct notification next;
-        int error = CALL(take, handle, &next);
+        int error = CALL(managed_take, handle, &next);
         if (error == OK) {
             if (next.callback) call_back(handle, &next);
             // The callback may have finalized the handle, which the result must show.
             void *unused;
-            if (flags == DISPATCH_ONE || flags == DISPATCH_ONE_NONBLOCKING) return CALL(context_get, handle, &unused);
+            if (flags == DISPATCH_ONE || flags == DISPATCH_ONE_NONBLOCKING) {
+                return CALL(managed_context_get, handle, &unused);
+            }
         } else if (error != ERR_TRY_AGAIN || flags == DISPATCH_ONE_NONBLOCKING) {
             return error;
         } else if (flags == DISPATCH_ALL) {

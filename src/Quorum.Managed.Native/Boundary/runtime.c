@@ -1,6 +1,6 @@
 // Keeps .NET from changing the program that has loaded this library. It is written in C because it runs before .NET
 // has started, and while it starts. The linker gives .NET each function __wrap_NAME in place of the C library's NAME.
-// The program itself keeps the real functions.
+// The program itself keeps the real functions. tests/native/libquorum_imports.txt says why the others are harmless.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <limits.h>
@@ -9,12 +9,10 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/random.h>
+#include <time.h>
 
 #include "boundary.h"
-
-// The heap's range from the project file, and what .NET maps besides.
-enum { ADDRESS_SPACE = (64 + 16) << 20 };
 
 static _Thread_local struct {
     bool is_known;
@@ -34,32 +32,37 @@ static void after_fork(void) { has_lost_threads |= known_threads > thread.is_kno
 
 __attribute__((constructor)) static void watch_forks(void) { pthread_atfork(NULL, NULL, after_fork); }
 
-// .NET aborts the process if it cannot reserve its heap, as under a low ulimit -v.
-static bool has_address_space(void)
-{
-    void *range = mmap(NULL, ADDRESS_SPACE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return range != MAP_FAILED && munmap(range, ADDRESS_SPACE) == 0;
-}
+// In a program with AddressSanitizer. It does not search .NET's heap for pointers, and would report as leaks the blocks
+// that only this heap points to.
+__attribute__((weak)) void __lsan_disable(void);
+__attribute__((weak)) void __lsan_enable(void);
 
 int runtime_enter(struct visit *visit)
 {
     // A signal's handler calls the library while its thread is in the middle of another call.
     if (thread.is_inside) return ERR_BUSY;
-    if (has_lost_threads) return ERR_LIBRARY;
+    if (has_lost_threads) {
+        // The code alone would look like a stopped corosync, for which a program keeps trying.
+        errno = ENOTRECOVERABLE;
+        return ERR_LIBRARY;
+    }
+
     visit->error_number = errno;
     if (!thread.is_known) {
-        if (!has_started && !has_address_space()) return ERR_NO_MEMORY;
+        if (!(has_started || has_memory_to_start()) || !has_memory_for_thread()) return ERR_NO_MEMORY;
         has_started = thread.is_known = true;
         known_threads++;
     }
 
     thread.is_inside = true;
     pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &visit->cancel_state);
+    if (__lsan_disable) __lsan_disable();
     return OK;
 }
 
 int runtime_leave(const struct visit *visit, struct result result)
 {
+    if (__lsan_enable) __lsan_enable();
     thread.is_inside = false;
     pthread_setcancelstate(visit->cancel_state, NULL);
     errno = result.cause ? result.cause : visit->error_number;
@@ -111,8 +114,30 @@ int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attributes, void 
 // one of them makes .NET run a program when it crashes.
 char *__wrap_getenv(const char *name) { return strcmp(name, "QUORUM_ENDPOINT") == 0 ? secure_getenv(name) : NULL; }
 
+// No hidden descriptor. For the seeds of its hash codes .NET would call srand48, which replaces the program's seed. It
+// would also keep /dev/urandom open, and read from that number after the program has closed it and opened another file.
+// These seeds protect nothing, so they come from the clock, by Knuth's linear congruential generator.
+void __wrap_minipal_get_non_cryptographically_secure_random_bytes(uint8_t *bytes, int32_t length)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    uint64_t state = (uint64_t)now.tv_sec << 30 | (uint64_t)now.tv_nsec;
+    for (int32_t i = 0; i < length; i++) {
+        state = state * 6364136223846793005u + 1442695040888963407u;
+        bytes[i] = state >> 56;
+    }
+}
+
+// The same descriptor would serve for secrets, such as a new Guid.
+int32_t __wrap_minipal_get_cryptographically_secure_random_bytes(uint8_t *bytes, int32_t length)
+{
+    return getrandom(bytes, length, 0) == length ? 0 : -1;
+}
+
 // .NET forgets an ending thread in the destructor of a key, and aborts if that thread calls it again. The destructors
 // of the program's keys may still finalize a handle, so .NET's destructor waits for the last round.
+// It counts the rounds from the thread's first call. If that call comes from the second round or later, .NET never
+// forgets the thread, and a later collection hangs. The C library does not tell which round it is in.
 static pthread_key_t thread_key;
 static void (*forget_thread)(void *);
 

@@ -27,14 +27,40 @@ public sealed class LibquorumGuestTests : CorosyncFixture
     [TestCase("exit_beside_threads")]
     [TestCase("finalize_in_destructors")]
     [TestCase("keeps_errno")]
-    [TestCase("null_pointers")]
+    [TestCase("process_stays_as_it_was")]
+    [TestCase("locked_memory")]
     [TestCase("little_address_space")]
+    [TestCase("little_data")]
+    [TestCase("no_address_space_left")]
+    [TestCase("no_data_left")]
     public Task Program_is_not_harmed(string name) => ExpectOkAsync(ClusterIpc.SharedMemory, Guest, name);
 
     [Test]
     public Task Program_is_not_harmed_on_either_transport(
-        [Values("forks", "becomes_daemon", "finalize_while_dispatching", "few_descriptors")] string name,
+        [Values(
+            "forks", "fork_shares_events", "becomes_daemon", "finalize_while_dispatching", "few_descriptors",
+            "closed_descriptor")]
+        string name,
         [Values] ClusterIpc ipc) => ExpectOkAsync(ipc, Guest, name);
+
+    // Over sockets, because the rings of so many handles would take 340 MB. A daemon stays slower after so many
+    // connections, so the test has its own.
+    [Test]
+    public async Task Program_that_forgets_its_handles_gets_an_error_before_the_heap_is_full()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Ipc = ClusterIpc.Socket });
+        await using NodeProcess program = cluster.Node(1).Start(Guest, "many_handles");
+        Assert.That(await program.WaitAsync(Wait.BuildBound), Is.EqualTo(new CommandResult(0, "ok\n", "")));
+    }
+
+    [Test]
+    public async Task AddressSanitizer_finds_no_leak()
+    {
+        string program = Guest + "-sanitized";
+        await ExpectAsync(
+            "gcc", "-fsanitize=address", "-o", program, Source("libquorum_guest.c"), Library, "-Wl,-rpath," + Folder);
+        await ExpectOkAsync(ClusterIpc.SharedMemory, program, "finalize_in_destructors");
+    }
 
     [Test]
     public Task Library_works_where_no_thread_can_be_started() =>
