@@ -2,8 +2,9 @@
 # Builds a libquorum.so.5 for programs in C, Rust, Go or Python, compiled ahead from this project's C#.
 # The file needs only glibc, at least as new as this machine's. docs/from-libquorum.md says how to use it.
 #
-#   deploy/libquorum.sh [DIRECTORY [PLATFORM]]    writes DIRECTORY/libquorum.so.5; default: artifacts/libquorum, this
-#                                                 platform
+#   deploy/libquorum.sh [DIRECTORY [PLATFORM]]    default: artifacts/libquorum, this platform
+#
+# Writes DIRECTORY/libquorum.so.5, its symbols libquorum.so.5.dbg, and the link libquorum.so.
 #
 # Needs the .NET SDK, clang and lld (Debian: apt-get install clang lld). PLATFORM linux-arm64 on x86-64 also needs
 # gcc-aarch64-linux-gnu and libc6-dev-arm64-cross.
@@ -44,5 +45,7 @@ flock -o artifacts dotnet publish src/Quorum.Managed.Native -c Release -r "$plat
     -o "$work" -v quiet -nologo --artifacts-path artifacts/ahead ||
     fail "the compiler failed"
 # install makes a new file, so a program that has the old one mapped keeps running.
-install -m 0644 "$work/Quorum.Managed.Native.so" "$target/libquorum.so.5"
+install -m 0644 "$work"/libquorum.so.5{,.dbg} "$target"
+# Linkers and some bindings ask for this name, and would silently get corosync's library.
+ln -sf libquorum.so.5 "$target/libquorum.so"
 echo "$target/libquorum.so.5: $(stat -c %s "$target/libquorum.so.5") bytes"

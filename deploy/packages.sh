@@ -12,7 +12,8 @@
 #
 # Needs dpkg-deb, rpmbuild (Debian: apt-get install rpm) and what deploy/build.sh needs. QUORUM_PROGRAMS names a directory
 # with PLATFORM/quorum, PLATFORM/quorum-gateway and PLATFORM/libquorum.so.5 if these are built already. A package whose
-# file is missing there is left out. The same commit gives the same bytes.
+# file is missing there is left out. The licences come from these files (deploy/notices.sh). The same commit gives the same
+# bytes.
 set -euo pipefail
 fail() { echo "packages: $*" >&2; exit 1; }
 
@@ -41,7 +42,6 @@ add() { # MODE SOURCE FILE
 }
 fill() { # NAME PLATFORM
     local page unit
-    add 644 LICENSE "usr/share/doc/$1/copyright"
     add 644 "deploy/needrestart/$1.conf" "etc/needrestart/conf.d/$1.conf"
     case $1 in
     quorum-managed)
@@ -69,6 +69,9 @@ fill() { # NAME PLATFORM
     quorum-managed-libquorum)
         # Outside the loader's path: only a program that is told of this folder takes it.
         add "$library_mode" "$programs/$2/libquorum.so.5" usr/lib/quorum-managed/libquorum.so.5
+        ln -s libquorum.so.5 "$root/usr/lib/quorum-managed/libquorum.so"
+        [[ ! -e $programs/$2/libquorum.so.5.dbg ]] ||
+            add 644 "$programs/$2/libquorum.so.5.dbg" usr/lib/debug/usr/lib/quorum-managed/libquorum.so.5.dbg
         ;;
     esac
 }
@@ -105,7 +108,7 @@ END
 # findings that are on purpose.
 describe() { # NAME PLATFORM
     local running='[ ! -d /run/systemd/system ] ||'
-    created="$running systemctl daemon-reload || :" removal='' removed=$created needs='' intended=''
+    created="$running systemctl daemon-reload || :" removal='' removed=$created needs=''
     case $1 in
     quorum-managed)
         summary="shows and guards the quorum of a corosync node"
@@ -137,8 +140,15 @@ maintainer-script-calls-systemctl *"
 programs of the node keep corosync's library."
         needs="libc6 (>= $(glibc "$programs/$2/libquorum.so.5"))"
         created='' removed=''
+        intended="# The symbols are small enough to come with the library.
+debug-suffix-not-dbg *"
         ;;
     esac
+    intended+="
+# The notices of .NET are given word for word.
+copyright-file-contains-full-apache-2-license
+copyright-not-using-common-license-for-apache2
+copyright-not-using-common-license-for-gpl"
 }
 
 script() { # FILE CONDITION LINES
@@ -150,9 +160,13 @@ make_deb() { # NAME PLATFORM
     local architecture=${2#linux-} root=$work/deb-$1-$2 zsh=usr/share/zsh/vendor-completions library_mode=644
     architecture=${architecture/x64/amd64}
     fill "$1" "$2"
+    # Debian has one copy of the LGPL for all packages.
+    add 644 <(sed '/^== GNU Lesser General Public License/,/^== Projects within/ { /^== /!d }
+        /^== GNU Lesser General Public License/a \\nSee /usr/share/common-licenses/LGPL-2.1.\n' <<<"$notices") \
+        "usr/share/doc/$1/copyright"
     printf '%s (%s) stable; urgency=medium\n\n  * Release %s.\n\n -- %s  %s\n' "$1" "$version" "$version" "$maintainer" \
         "$(LC_ALL=C date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/$1/changelog.gz"
-    [[ -z $intended ]] || add 644 <(printf '%s\n' "$intended") "usr/share/lintian/overrides/$1"
+    add 644 <(printf '%s\n' "$intended") "usr/share/lintian/overrides/$1"
     mkdir "$root/DEBIAN"
     cat >"$root/DEBIAN/control" <<END
 Package: $1
@@ -163,6 +177,7 @@ Section: admin
 Priority: optional
 Installed-Size: $(find "$root" -type f -printf '%s\n' | awk '{ size += $1 } END { print int(size / 1024) }')
 ${needs:+Depends: $needs
+}${static_glibc:+Built-Using: $static_glibc
 }$([[ $1 != quorum-managed ]] || echo Conflicts: quorum)
 Description: $summary
  $(fold -s -w 78 <<<"$text" | sed 's/ *$//; 2,$s/^/ /')
@@ -184,6 +199,7 @@ make_rpm() { # NAME PLATFORM
     local architecture=${2#linux-} root=$work/rpm-$1-$2 zsh=usr/share/zsh/site-functions library_mode=755
     architecture=${architecture/x64/x86_64} architecture=${architecture/arm64/aarch64}
     fill "$1" "$2"
+    add 644 <(printf '%s\n' "$notices") "usr/share/licenses/$1/LICENSE"
     # rpm would say by itself that a package provides libquorum.so.5, and dnf could then install it in place of
     # corosync's library.
     cat >"$work/$1.spec" <<END
@@ -192,7 +208,8 @@ Name: $1
 Version: $version
 Release: 1
 Summary: ${summary^}
-License: MIT
+License: MIT${static_glibc:+ AND LGPL-2.1-or-later}
+Provides: bundled(dotnet-runtime)${static_glibc:+, bundled(glibc) = $(grep -oE '2\.[0-9]+' <<<"$static_glibc" | head -n 1)}
 Group: System/Management
 Packager: $maintainer
 %description
@@ -201,7 +218,8 @@ $(fold -s -w 78 <<<"$text" | sed 's/ *$//')
 cp -a $root/. %{buildroot}
 %files
 $(find "$root" -type d \( -name 'quorum*' -o -path '*/ocf*' -o -path '*/etc/needrestart*' \) -printf '%%dir /%P\n' \
-    -o -type f \( -path "$root/etc/*" -printf '%%config(noreplace) /%P\n' -o -printf '/%P\n' \) | LC_ALL=C sort)
+    -o -type f,l \( -path "$root/etc/*" -printf '%%config(noreplace) /%P\n' \
+    -o -path "$root/usr/share/licenses/*" -printf '%%license /%P\n' -o -printf '/%P\n' \) | LC_ALL=C sort)
 $(scriptlet post '' "$created")
 $(scriptlet preun '[ "$1" = 0 ] || exit 0' "$removal")
 $(scriptlet postun '[ "$1" = 0 ] || exit 0' "$removed")
@@ -229,6 +247,8 @@ for platform; do
     for package in quorum-managed:quorum quorum-gateway:quorum-gateway quorum-managed-libquorum:libquorum.so.5; do
         name=${package%:*} file=$programs/$platform/${package#*:}
         [[ -e $file ]] || { echo "packages: $name is left out, because $file is missing" >&2; continue; }
+        notices=$(deploy/notices.sh "$file")
+        static_glibc=$(sed -n 's/^Source package: //p' <<<"$notices")
         describe "$name" "$platform"
         make_deb "$name" "$platform"
         make_rpm "$name" "$platform"

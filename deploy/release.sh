@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Makes a folder with all that a release attaches, from the last commit: the packages for NuGet (deploy/pack.sh) with a
 # bill of materials for each in CycloneDX's format, the programs and libquorum.so.5 as files that need no .NET, these
-# files as .deb and .rpm (deploy/packages.sh), and the SHA-256 sums of all. Everything is built twice, in different
-# folders, and compared.
+# files as .deb and .rpm (deploy/packages.sh), their licences as text, the symbols of libquorum.so.5, and the SHA-256 sums
+# of all. Everything is built twice, in different folders, and compared. Then deploy/check-libquorum.sh runs the library.
 #
 #   deploy/release.sh VERSION [DIRECTORY [PROJECT..]]    default: artifacts/release, all projects
 #
 # The checkout must be clean, because packages name the commit that they were built from. CHANGELOG.md must have a section
 # of the version. The repository's address is in Directory.Build.props, or in QUORUM_REPOSITORY_URL. With an address,
 # packages link to its pages and debuggers get the sources there (Source Link); without one, the symbols have the sources.
-# Needs git, unzip and what deploy/pack.sh and deploy/packages.sh need. Publishes nothing, and prints what is left to do.
+# Needs git, unzip and what the three scripts need. Publishes nothing, and prints what is left to do.
 #
 # What a release offers is promised. If src/*/PublicAPI.Unshipped.txt have entries, the script moves them to
 # PublicAPI.Shipped.txt and stops, so that you can read the change and commit it. A pre-release promises nothing.
@@ -46,6 +46,9 @@ fi
 origin=$PWD commit=$(git rev-parse HEAD)
 url=${QUORUM_REPOSITORY_URL:-$(sed -n 's|.*<QuorumRepositoryUrl[^>]*>\([^<]*\)<.*|\1|p' Directory.Build.props)}
 (($#)) || set -- Quorum.Managed{.Protocol,.Ipc,,.Hosting,.AspNetCore,.OpenTelemetry,.Testing,.Gateway,.Cli,.Native}
+if [[ " $* " == *" Quorum.Managed.Native "* ]] && ! cc -E - <<<'#include <corosync/quorum.h>' &>/dev/null; then
+    fail "libquorum.so.5 cannot be tested without cc and corosync's header. Debian: apt-get install gcc libquorum-dev"
+fi
 export CI=true QuorumVersion=$version QuorumRepositoryUrl=$url SOURCE_DATE_EPOCH
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 [[ -n $url ]] || export EmbedAllSources=true
@@ -102,10 +105,12 @@ build() { # SOURCE TARGET PROJECT..
         done
         [[ -d $folder ]] || continue
         for file in "$folder"/*; do
+            [[ ! -L $file ]] || continue
             # The pages promise glibc 2.34, as RHEL 9 has it.
             ! grep -aoE 'GLIBC_2\.(3[5-9]|[4-9][0-9])' "$file" >&2 ||
                 fail "${file##*/} would need a newer glibc than 2.34: make the release on an older system"
             install "$file" "$target/${file##*/}-$version-$platform"
+            [[ $file == *.dbg ]] || deploy/notices.sh "$file" >"$target/${file##*/}-$version-$platform.licences.txt"
         done
         QUORUM_PROGRAMS=$programs deploy/packages.sh "$target" "$platform"
     done
@@ -114,6 +119,15 @@ mkdir -p "$target"
 build "$work/source" "$work/files" "$@"
 (build "$work/another/folder" "$work/again" "$@") >/dev/null
 diff -r "$work/files" "$work/again" || fail "two builds of the same commit differ"
+if [[ " $* " == *" Quorum.Managed.Native "* ]]; then
+    command=$work/files/quorum-$version-${platforms[0]}
+    [[ -e $command ]] || command=''
+    deploy/check-libquorum.sh "$work/files/libquorum.so.5-$version-${platforms[0]}" "$command" ||
+        fail "libquorum.so.5 does not work"
+    for platform in "${platforms[@]:1}"; do
+        echo "release: libquorum.so.5 for $platform was not run. On such a machine, run deploy/check-libquorum.sh" >&2
+    done
+fi
 cp "$work/files"/* "$target"
 
 cd "$work/source"

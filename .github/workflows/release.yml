@@ -20,7 +20,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: sudo apt-get update && sudo apt-get install -y clang lld rpm gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+      - run: sudo apt-get update
+      - run: sudo apt-get install -y clang lld rpm libquorum-dev gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - run: deploy/release.sh "${GITHUB_REF_NAME#v}" artifacts/release
       - uses: actions/attest-build-provenance@v3
         with:

@@ -60,6 +60,10 @@ public sealed class AheadOfTimeTests
         Assert.That(program, Is.Not.Null, "The package for any platform was installed, which needs .NET.");
         string[] files = Directory.GetFiles(Path.GetDirectoryName(program!.FullName)!);
         Assert.That(files.Select(Path.GetFileName), Is.EquivalentTo(["quorum", "DotnetToolSettings.xml"]));
+        string notices = await NoticesAsync(program.FullName);
+        Assert.That(notices, Does.Contain("Source package: glibc (= 2.").And.Contain("GNU LESSER GENERAL PUBLIC"));
+        string installed = Path.Combine(Path.GetDirectoryName(program.FullName)!, "../../../THIRD-PARTY-NOTICES.txt");
+        Assert.That(await File.ReadAllTextAsync(installed), Does.Contain(notices));
 
         string fallback = await InstallAsync("Quorum.Managed.Cli.any");
         Assert.That(await RunAsync(fallback, "check", "--help"), Does.Contain("--endpoint"));
@@ -82,6 +86,8 @@ public sealed class AheadOfTimeTests
         await RunAsync("bash", Path.Combine(Repository.Root, "deploy/build-gateway.sh"), target);
         string program = Directory.GetFiles(target).Single();
         Assert.That(await FirstBytesAsync(program), Is.EqualTo(Elf));
+        string notices = await NoticesAsync(program);
+        Assert.That(notices, Does.Contain("within microsoft.aspnetcore").And.Not.Contain("glibc ("));
         await GatewayStart.AssertServesAsync(program, Path.Combine(_folder, "state"));
     }
 
@@ -101,6 +107,9 @@ public sealed class AheadOfTimeTests
             names.Descendants("RuntimeIdentifierPackage").Select(static name => (string?)name.Attribute("Id")),
             Is.EqualTo(["Quorum.Managed.Cli.linux-x64", "Quorum.Managed.Cli.linux-arm64", "Quorum.Managed.Cli.any"]));
     }
+
+    private Task<string> NoticesAsync(string program) =>
+        RunAsync(Path.Combine(Repository.Root, "deploy/notices.sh"), program);
 
     private static async Task<byte[]> FirstBytesAsync(string path)
     {

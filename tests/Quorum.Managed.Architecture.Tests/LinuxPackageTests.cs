@@ -96,6 +96,22 @@ public sealed class LinuxPackageTests
         """;
 
     private const string Version = "9.8.7-rc-1";
+    private const string RuntimeNotice = "A notice that comes with the runtime";
+
+    // Gives the licences to each stand-in in the folder $1, as the build does for a real program.
+    private const string AddNotices =
+        $"""
+        cd "$1"
+        mkdir -p runtime/1.0
+        echo {RuntimeNotice} >runtime/1.0/THIRD-PARTY-NOTICES.TXT
+        for file in quorum quorum-gateway libquorum.so.5; do
+            grep -q 'Licences of this file' $file && continue
+            static=$([ $file != quorum ] || echo --static "$(basename "$1")")
+            "$0"/deploy/notices/write.sh $static runtime/1.0 >text
+            objcopy --add-section .notices=text $file
+        done
+        objcopy --only-keep-debug libquorum.so.5 libquorum.so.5.dbg
+        """;
 
     private string _folder = null!;
     private string? _standIns;
@@ -192,7 +208,59 @@ public sealed class LinuxPackageTests
         Assert.That(
             (await RunAsync("rpm", "-qpl", rpm) + await RunAsync("dpkg-deb", "--contents", deb)).Split('\n')
                 .Where(static line => line.Contains(".so", StringComparison.Ordinal)),
-            Has.Exactly(2).Items.And.All.EndsWith("/usr/lib/quorum-managed/libquorum.so.5"));
+            Has.Exactly(6).Items.And.All.Contain("/usr/lib/quorum-managed/libquorum.so"));
+    }
+
+    [Test]
+    public async Task Library_comes_with_its_link_and_its_symbols([Values("deb", "rpm")] string format)
+    {
+        const string Look =
+            """
+            install >/dev/null
+            node readlink /usr/lib/quorum-managed/libquorum.so
+            node ls /usr/lib/debug/usr/lib/quorum-managed
+            """;
+        Assert.That(
+            await OnNodeAsync(await StandInsAsync(), format, Look),
+            Does.EndWith("libquorum.so.5\nlibquorum.so.5.dbg\n"));
+    }
+
+    [TestCase("quorum-managed", true)]
+    [TestCase("quorum-gateway", false)]
+    [TestCase("quorum-managed-libquorum", false)]
+    public async Task Package_has_the_licences_of_the_code_in_its_program(string name, bool hasGlibc)
+    {
+        string packages = await StandInsAsync();
+        string deb = Directory.GetFiles(packages, name + "_*.deb").Single();
+        string rpm = Directory.GetFiles(packages, $"{name}-{Version}*.rpm").Single();
+        string copyright = await RunAsync(
+            "bash", "-c", $"dpkg-deb --fsys-tarfile {deb} | tar -xO ./usr/share/doc/{name}/copyright");
+        Assert.That(copyright, Does.Contain("Quorum.Managed authors").And.Contain(".NET Foundation"));
+        Assert.That(copyright, Does.Contain(RuntimeNotice).And.Not.Contain("TERMS AND CONDITIONS FOR COPYING"));
+        Assert.That(copyright.Contains("common-licenses/LGPL-2.1", StringComparison.Ordinal), Is.EqualTo(hasGlibc));
+        Assert.That(
+            await RunAsync("dpkg-deb", "--field", deb, "Built-Using"),
+            Does.Match(hasGlibc ? @"^glibc \(= 2\.\d+-.+\)$" : @"^\s*$"));
+        Assert.That(
+            await RunAsync("rpm", "-qp", "--queryformat", @"%{LICENSE}\n", rpm),
+            Is.EqualTo(hasGlibc ? "MIT AND LGPL-2.1-or-later\n" : "MIT\n"));
+        Assert.That(
+            await RunAsync("rpm", "-qp", "--licensefiles", rpm), Is.EqualTo($"/usr/share/licenses/{name}/LICENSE\n"));
+    }
+
+    [Test]
+    public async Task Program_without_licences_is_not_packaged()
+    {
+        string programs = Path.Combine(_folder, "bare");
+        await RunAsync("install", "-D", "/bin/true", $"{programs}/{RuntimeInformation.RuntimeIdentifier}/quorum");
+        await using NodeProcess process = NodeProcess.Start(
+            [Path.Combine(Repository.Root, "deploy/packages.sh"), programs],
+            [new("QUORUM_PROGRAMS", programs)],
+            keepOutput: true);
+        CommandResult result = await process.WaitAsync(Wait.BuildBound);
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+        Assert.That(result.Error, Does.Contain("has no licences in it"));
+        Assert.That(Directory.GetFiles(programs), Is.Empty);
     }
 
     // GitHub renames a file with a tilde, and its checksum is then not found.
@@ -277,6 +345,7 @@ public sealed class LinuxPackageTests
         await RunAsync(
             "gcc", "-shared", "-s", "-Wl,-soname,libquorum.so.5,--no-as-needed", "-x", "c", "/dev/null", "-lc",
             "-o", Path.Combine(programs, "libquorum.so.5"));
+        await RunAsync("bash", "-ec", AddNotices, Repository.Root, programs);
         await RunAsync(
             "env", $"QUORUM_PROGRAMS={Path.GetDirectoryName(programs)}", $"QuorumVersion={Version}",
             "bash", Path.Combine(Repository.Root, "deploy/packages.sh"), target);

@@ -62,6 +62,8 @@ public sealed class PackageTests
             Assert.That(names, Does.Contain("analyzers/dotnet/cs/Quorum.Managed.CodeFixes.dll"));
         }
 
+        // Only the tools contain assemblies of other projects.
+        Assert.That(names.Contains("THIRD-PARTY-NOTICES.txt"), Is.EqualTo(assembly != id));
         if (assembly == id)
         {
             Assert.That(names, Has.Some.EndsWith($"/{assembly}.xml"));

@@ -3,8 +3,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Libquorum;
 
 /// <summary>
-/// Our libquorum.so.5 and the C programs that use it, made once for all tests. QUORUM_TEST_LIBQUORUM names a file that
-/// deploy/libquorum.sh has already made.
+/// Our libquorum.so.5 and the C programs that use it, made once for all tests. QUORUM_TEST_LIBQUORUM names a
+/// libquorum.so.5 in a folder that deploy/libquorum.sh has already filled.
 /// </summary>
 [SetUpFixture]
 public static class LibquorumFiles
@@ -44,7 +44,7 @@ public static class LibquorumFiles
         await ExpectAsync("mkdir", Folder);
         // The build that these tests belong to has run the analyzers.
         await (Environment.GetEnvironmentVariable("QUORUM_TEST_LIBQUORUM") is { Length: > 0 } built
-            ? ExpectAsync("cp", built, Library)
+            ? ExpectAsync("cp", "-P", built, built + ".dbg", Path.ChangeExtension(built, null), Folder)
             : ExpectAsync("env", "RunAnalyzers=false", Path.Combine(Repository.Root, "deploy/libquorum.sh"), Folder));
         await ExpectAsync("gcc", "-O2", "-o", Calls, Source("libquorum_calls.c"), "-lquorum");
         await ExpectAsync("gcc", "-O2", "-o", Guest, Source("libquorum_guest.c"), Library, "-Wl,-rpath," + Folder);

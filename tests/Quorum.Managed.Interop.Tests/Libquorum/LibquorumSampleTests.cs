@@ -16,6 +16,7 @@ public sealed class LibquorumSampleTests : CorosyncFixture
         printf '#!/bin/sh\ninstall -D -t "$1" libquorum.so.5\n' >deploy/libquorum.sh
         chmod +x deploy/libquorum.sh
         cp --parents -L /usr/lib/"$(gcc -dumpmachine)"/{libc.so.6,libm.so.6,ld-linux-*} base
+        cp --parents /usr/share/doc/libc6/copyright base
         tar -C base -c . | podman import - docker.io/library/debian:stable-slim >/dev/null
 
         """;

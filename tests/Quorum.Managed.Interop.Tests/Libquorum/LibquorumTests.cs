@@ -21,11 +21,72 @@ public sealed partial class LibquorumTests : CorosyncFixture
         string native = (await ExpectAsync("gcc", "-print-file-name=libquorum.so.5")).Trim();
         Assert.That(
             await ExpectAsync("sh", "-c", Exports, Library),
-            Is.EqualTo(await ExpectAsync("sh", "-c", Exports, native)).And.Contain("quorum_dispatch@@"));
+            Is.EqualTo("T cs_strerror\n" + await ExpectAsync("sh", "-c", Exports, native))
+                .And.Contain("quorum_dispatch@@"));
         Assert.That(
             await ExpectAsync("sh", "-c", Names, Library),
             Is.EqualTo("libm.so.6\nlibc.so.6\nlibquorum.so.5\n"));
         Assert.That(await ExpectAsync(WithOurs("ldd", Calls)), Does.Contain(Library).And.Not.Contain("libqb"));
+    }
+
+    [Test]
+    public async Task File_imports_only_functions_that_are_known_to_be_harmless()
+    {
+        string[] known = [.. File.ReadLines(Source("libquorum_imports.txt")).SelectMany(Words)];
+        string imports = await ExpectAsync("nm", "--dynamic", "--undefined-only", "--format=just-symbols", Library);
+        Assert.That(imports, Does.Contain("connect@"));
+        Assert.That(imports.Trim().Split('\n').Select(static name => name.Split('@')[0]).Except(known), Is.Empty);
+
+        static string[] Words(string line) => line.Split('#')[0].Split(' ');
+    }
+
+    [Test]
+    public async Task File_carries_the_licences_of_the_runtime() => Assert.That(
+        await ExpectAsync(Path.Combine(Repository.Root, "deploy/notices.sh"), Library),
+        Does.Contain("Quorum.Managed authors").And.Contain(".NET Foundation").And.Contain("License notice for"));
+
+    [Test]
+    public async Task Debugger_finds_the_symbols_beside_the_file()
+    {
+        const string Line = "addr2line -e \"$0\" $(nm -D \"$0\" | awk '/quorum_trackstop/ { print $1 }')";
+        Assert.That(await ExpectAsync("sh", "-c", Line, Library), Does.Contain("Boundary/functions.c:"));
+    }
+
+    [Test]
+    public async Task Check_of_a_release_passes_the_file_and_refuses_a_library_that_does_not_work()
+    {
+        string script = Path.Combine(Repository.Root, "deploy/check-libquorum.sh");
+        string quorum = Path.Combine(AppContext.BaseDirectory, "quorum");
+        Assert.That(await ExpectAsync(script, Library, quorum), Does.Contain("no_leak 1000: ok"));
+
+        // Each function returns CS_ERR_LIBRARY.
+        const string Broken =
+            """
+            nm -D --defined-only "$0" | sed -n 's/.* T \([a-z_]*\).*/int \1() { return 2; }/p' |
+                gcc -shared -Wl,-soname,libquorum.so.5 -x c - -o "$0.broken"
+            ! "$1" "$0.broken" "$2" 2>&1
+            """;
+        Assert.That(
+            await ExpectAsync("bash", "-c", Broken, Library, script, quorum), Does.Contain("fails the case signals"));
+    }
+
+    [Test]
+    public async Task Program_that_asks_for_the_name_without_a_number_gets_ours()
+    {
+        const string Script = "import ctypes; ctypes.CDLL('libquorum.so'); print(open('/proc/self/maps').read())";
+        string maps = await ExpectAsync(WithOurs("python3", "-c", Script));
+        Assert.That(maps, Does.Contain(Library).And.Not.Contain("libqb"));
+    }
+
+    [Test]
+    public async Task Null_pointer_gives_the_same_and_an_error_where_corosyncs_library_crashes()
+    {
+        CorosyncNode node = (await SharedClusters.GetAsync()).Node(1);
+        string native = (await node.RunAsync(Calls, "nulls")).Output;
+        Assert.That(native, Does.Contain("quorum_initialize(&handle, NULL, NULL) = 1\n").And.Contain(" crashes"));
+        Assert.That(
+            (await node.RunAsync(WithOurs(Calls, "nulls"))).Output,
+            Is.EqualTo(native.Replace(" crashes", " = 7", StringComparison.Ordinal)));
     }
 
     [Test]
@@ -35,6 +96,7 @@ public sealed partial class LibquorumTests : CorosyncFixture
         CorosyncCluster cluster = await SharedClusters.GetAsync(new() { Ipc = ipc, Provider = provider });
         string text = await CompareAsync(cluster.Node(1), Calls, "functions");
         Assert.That(text, Does.Contain("quorum: quorate 1").And.Contain("= 14\n").And.Contain("= 9\n"));
+        Assert.That(text, Does.Contain("\n9: CS_ERR_BAD_HANDLE\n"), "cs_strerror");
     }
 
     [Test]
