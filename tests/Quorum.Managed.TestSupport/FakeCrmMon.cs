@@ -28,6 +28,26 @@ public sealed class FakeCrmMon
         SearchPath = new("PATH", $"{folder}:{Environment.GetEnvironmentVariable("PATH")}");
     }
 
+    /// <summary>For each result of a question to Pacemaker, a script that gives it, and the words that name it.</summary>
+    public static IReadOnlyDictionary<string, (string Script, string? Words)> Outcomes { get; } =
+        new Dictionary<string, (string, string?)>
+        {
+            ["Answered"] = ($"echo '{Answer()}'", null),
+            ["NotInstalled"] = ("", "crm_mon is not installed"),
+            ["NotRunning"] = (Status(102), "Pacemaker does not run on this node"),
+            ["Refused"] = (Status(4), "root and the group haclient may ask"),
+            ["TooOld"] = (TooOld, "Pacemaker 2.0.3 and later can"),
+            ["Silent"] = ("exit 1", "Pacemaker does not answer on this node"),
+            ["OtherCluster"] = ($"echo '{Answer()}' | sed 's/name=\"node/name=\"host/'", "has other nodes than this"),
+        };
+
+    /// <summary>The start of a command line that runs a program as on a machine without Pacemaker's tools.</summary>
+    public static IReadOnlyList<string> WithoutTools { get; } =
+    [
+        "unshare", "--mount", .. Environment.IsPrivilegedProcess ? [] : (string[])["--map-root-user"],
+        "sh", "-c", "mount -t tmpfs none /usr/sbin && exec \"$@\"", "sh",
+    ];
+
     /// <summary>The variable with which a program finds this one first.</summary>
     public KeyValuePair<string, string> SearchPath { get; }
 
@@ -41,6 +61,7 @@ public sealed class FakeCrmMon
             <node name="node2" id="2" {True(node2)} type="member"/>
             <node name="node3" id="3" {True(node3)} type="member"/>
           </nodes>
+          <resources/>
           <status code="0" message="OK"/>
         </pacemaker-result>
         """;
@@ -52,6 +73,9 @@ public sealed class FakeCrmMon
         long asked = new FileInfo(_asked).Length;
         await Wait.UntilAsync(() => new FileInfo(_asked).Length >= asked + 2, "two more questions to Pacemaker");
     }
+
+    private static string Status(int code) =>
+        $"echo '<pacemaker-result><status code=\"{code}\"/></pacemaker-result>'; exit {code}";
 
     private static string True(string words) => string.Join(
         ' ', words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static word => word + "=\"true\""));

@@ -21,6 +21,7 @@ SECOND_NET = "10.80.0"
 RECORD = Path(sys.argv[2]) if sys.argv[1:2] == ["--record"] else None
 QUORUM = sys.argv[3 if RECORD else 1:]
 SILENT = "Pacemaker does not answer on this node"
+STOPPED = "Pacemaker does not run on this node"
 
 # An agent whose action fails while there is a file /run/fail-RESOURCE-ACTION.
 AGENT = """#!/bin/sh
@@ -261,7 +262,8 @@ def stops():
     judge("forecast", [f"{one} did not come true" for one in forecast if one["to"] != sorted(
         re.findall(r"node\d", sh(1, f"crm_resource --locate -r {one['name'].replace('db', 'db-clone')}")))])
     state("pending", ("status", 0, r"node3 \(pending"))
-    state("silent", ("status", 0, SILENT), ("nodes", 0, SILENT), ("check --without .", 2, SILENT), ("check", 0), at=3)
+    state("silent", ("status", 0, STOPPED), ("nodes", 0, STOPPED), ("check --without .", 2, STOPPED), ("check", 0),
+          at=3)
     cluster("stop", 3)
     until("node3.*OFFLINE")
     state("left-in-order", ("status", 0, r"node3 \(left in order\)"), ("check --without node2", 1))

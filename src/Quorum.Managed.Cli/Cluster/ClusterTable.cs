@@ -105,7 +105,7 @@ internal sealed record ClusterRow(string Key, string[] Cells, bool IsBad, string
 // the daemon.
 internal sealed class ClusterTableCommand(
     CommandHost host,
-    Func<ClusterView, PacemakerReport?, ClusterTable> tableOf,
+    Func<ClusterView, PacemakerAnswer?, ClusterTable> tableOf,
     bool usesPacemaker,
     QuorumConnectionOptions options,
     bool json,
@@ -117,14 +117,14 @@ internal sealed class ClusterTableCommand(
     // The table is read again after this pause, because corosync sends no notification when a link changes.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private PacemakerReport? _pacemaker;
+    private PacemakerAnswer? _pacemaker;
     private long? _askedPacemaker;
 
     public static Command Create(
         CommandHost host,
         string name,
         string description,
-        Func<ClusterView, PacemakerReport?, ClusterTable> tableOf,
+        Func<ClusterView, PacemakerAnswer?, ClusterTable> tableOf,
         bool usesQuorum = true,
         bool usesPacemaker = false,
         Func<ParseResult, TimeSpan, WidenTable?>? widenOf = null)
@@ -231,16 +231,6 @@ internal sealed class ClusterTableCommand(
         return new PacemakerQuestion(options, cancellationToken);
     }
 
-    private async Task<PacemakerReport> WithReasonsAsync(
-        PacemakerReport report, ClusterView view, CancellationToken cancellationToken) => report.View is { } known
-        ? new PacemakerReport(await FencingReasons.AddAsync(
-            known,
-            view,
-            static _ => true,
-            CrmMon.PatienceWithin(options.ConnectTimeout) - Stopwatch.GetElapsedTime(_askedPacemaker!.Value),
-            cancellationToken))
-        : report;
-
     // If no service answered, the whole command fails.
     private Task<ClusterTable> ReadAsync(ClusterViewReader reader, CancellationToken cancellationToken) =>
         AnswerLimit.AskAsync(
@@ -251,7 +241,12 @@ internal sealed class ClusterTableCommand(
                 ClusterView view = await reader.ReadAsync(limit.Token);
                 if (question is not null)
                 {
-                    _pacemaker = await WithReasonsAsync(await question.EndAsync(view), view, limit.Token);
+                    _pacemaker = await FencingReasons.AddAsync(
+                        await question.EndAsync(view),
+                        view,
+                        static _ => true,
+                        (_askedPacemaker!.Value, options.ConnectTimeout),
+                        limit.Token);
                 }
 
                 return view.Parts.All(static part => part.IsMissing) && CauseOf(view) is { } error

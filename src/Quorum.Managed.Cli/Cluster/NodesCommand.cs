@@ -18,10 +18,11 @@ internal static class NodesCommand
         Table,
         usesPacemaker: true);
 
-    public static ClusterTable Table(ClusterView view, PacemakerReport? report = null)
+    public static ClusterTable Table(ClusterView view, PacemakerAnswer? answer = null)
     {
-        // With --follow the report can be older than the view.
-        PacemakerView? pacemaker = report?.View?.IsOf(view) == true ? report.View : null;
+        // With --follow the answer can be older than the view.
+        answer = answer?.For(view);
+        PacemakerView? pacemaker = answer?.View;
         view = pacemaker?.AddNames(view) ?? view;
         bool hasDevice = view.Nodes.Any(static node => DeviceOf(node) is not null);
         bool hasFencing = pacemaker?.AllNodes.Any(static node => node.WasFenced) == true;
@@ -48,7 +49,7 @@ internal static class NodesCommand
                     Json: null)),
             ],
             ClusterTableCommand.WhatLacks(view)
-                ?? (report is { IsSilent: true } ? $"not known: Pacemaker's states. {report.WhyNot}." : null),
+                ?? (answer?.Note is { } note ? $"not known: Pacemaker's states, because {note}." : null),
             IsWhole: knowsMembers && IsKnown(ClusterPartKind.Configuration),
             // Without the quorum service nobody says for certain who is a member.
             knowsMembers && view.Nodes.Count > 0 ? ExitCodes.Done : ExitCodes.Unknown);

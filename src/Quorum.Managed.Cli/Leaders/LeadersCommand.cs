@@ -5,10 +5,6 @@ namespace Quorum.Managed.Cli;
 // Shows who leads in each election of the cluster, whichever way it was chosen.
 internal static class LeadersCommand
 {
-    // For a user or a node that cannot ask Pacemaker.
-    private const string AskThere =
-        "If Pacemaker has chosen the leader, ask as root on a node where 'crm_mon -1' answers.";
-
     public static Command Create(CommandHost host)
     {
         Command command = new("leaders", "Show who leads each election, since when, and whether Pacemaker chose it.");
@@ -29,16 +25,15 @@ internal static class LeadersCommand
     {
         FirstProcess.EndOnSignals();
         SortedDictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
-        KeyValuePair<string, LeaderInfo?>[] shown = [];
-        bool mayBeNamed = await AnswerLimit.AskAsync(
+        string? whyNot = await AnswerLimit.AskAsync(
             options,
             async limit =>
             {
-                Task<Dictionary<string, LeaderInfo?>?> asking = AskPacemakerAsync(options, limit.Token);
+                Task<(Dictionary<string, LeaderInfo?>?, string?)> asking = AskPacemakerAsync(options, limit.Token);
                 Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
                     LeaderList.ReadAsync(AnswerLimit.PartOf(options), limit.Token);
                 await Task.WhenAll(listing, asking);
-                Dictionary<string, LeaderInfo?>? chosen = await asking;
+                (Dictionary<string, LeaderInfo?>? chosen, string? why) = await asking;
 
                 // What a program or the resource agent says goes before Pacemaker's word, which can be older.
                 foreach ((string election, LeaderInfo? leader) in (await listing).Concat(chosen ?? []))
@@ -46,17 +41,18 @@ internal static class LeadersCommand
                     leaders[election] = leaders.GetValueOrDefault(election) ?? leader;
                 }
 
-                shown =
-                    [.. leaders.Where(pair => name is null || string.Equals(pair.Key, name, StringComparison.Ordinal))];
-                return chosen is null && Array.TrueForAll(shown, static pair => pair.Value is null)
-                    && await HasPacemakerAsync(options, limit.Token);
+                return why;
             },
             cancellationToken);
-        if (shown.Length == 0 && mayBeNamed)
+        KeyValuePair<string, LeaderInfo?>[] shown =
+            [.. leaders.Where(pair => name is null || string.Equals(pair.Key, name, StringComparison.Ordinal))];
+        if (whyNot is not null)
         {
-            string election = name is null ? "an election" : $"'{name}'";
-            host.WriteError($"not known: no program takes part in {election}. {AskThere}");
-            return ExitCodes.Unknown;
+            host.WriteError($"not known: the leaders that Pacemaker has chosen, because {whyNot}.");
+            if (shown.Length == 0)
+            {
+                return ExitCodes.Unknown;
+            }
         }
 
         if (shown.Length == 0)
@@ -65,11 +61,6 @@ internal static class LeadersCommand
                 ? "there is no election in this cluster."
                 : $"nobody leads or stands for '{name}'. {Known(leaders.Keys)}");
             return ExitCodes.NothingFound;
-        }
-
-        if (mayBeNamed)
-        {
-            host.WriteError($"no program says that it leads. {AskThere}");
         }
 
         return host.Write(
@@ -84,27 +75,18 @@ internal static class LeadersCommand
             Array.Exists(shown, static pair => pair.Value is null) ? ExitCodes.NothingFound : ExitCodes.Done);
     }
 
-    // Null where this cluster's Pacemaker does not answer.
-    private static async Task<Dictionary<string, LeaderInfo?>?> AskPacemakerAsync(
+    // WhyNot: null with Pacemaker's answer, and if this cluster has no Pacemaker.
+    private static async Task<(Dictionary<string, LeaderInfo?>? Chosen, string? WhyNot)> AskPacemakerAsync(
         QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
-        if ((await CrmMon.ReadAsync(options.ConnectTimeout, cancellationToken)).View is not { } pacemaker)
-        {
-            return null;
-        }
-
+        await using PacemakerQuestion question = new(options, cancellationToken);
         ClusterView view = await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken);
-        return pacemaker.IsOf(view)
-            ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
-            : null;
-    }
-
-    private static async ValueTask<bool> HasPacemakerAsync(
-        QuorumConnectionOptions options, CancellationToken cancellationToken)
-    {
-        await using CpgConnection groups = await CpgConnection.ConnectAsync(
-            ServiceOptions.Of<CpgConnectionOptions>(options), cancellationToken);
-        return await PacemakerPresence.RunsAsync(groups, cancellationToken);
+        PacemakerAnswer answer = await question.EndAsync(view);
+        return view.Nodes.Count == 0 ? (null, "corosync did not report its nodes")
+            : answer.View is not { } pacemaker ? (null, answer.IsInUse ? answer.Note : null)
+            : await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
+                is { } chosen ? (chosen, null)
+            : (null, pacemaker.IsStarting ? "Pacemaker is starting" : "Pacemaker did not list its resources");
     }
 
     private static string Known(IEnumerable<string> names) =>

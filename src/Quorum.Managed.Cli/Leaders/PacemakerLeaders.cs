@@ -23,7 +23,7 @@ internal static class PacemakerLeaders
         Dictionary<string, string> names = new(StringComparer.Ordinal);
         Dictionary<string, string> stored = new(StringComparer.Ordinal);
         (string Id, int Depth)? primitive = null;
-        if (pacemaker.IsStarting || (resources.Length > 0
+        if (pacemaker.IsStarting || !pacemaker.ListsServices || (resources.Length > 0
             && !await CrmMon.QueryAsync(["--xpath", Query], Read, patience, cancellationToken)))
         {
             return null;

@@ -35,14 +35,9 @@ internal static class StatusCommand
         await using PacemakerQuestion question = new(options, limit.Token);
         StatusReport report = await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit);
         long answered = Stopwatch.GetTimestamp();
-        PacemakerReport pacemaker = await question.EndAsync(report.Details.View);
-        if (pacemaker.View is { } known)
-        {
-            TimeSpan left = CrmMon.PatienceWithin(options.ConnectTimeout) - Stopwatch.GetElapsedTime(start);
-            pacemaker = new PacemakerReport(await FencingReasons.AddAsync(
-                known, report.Details.View, PacemakerText.IsFencingNews, left, limit.Token));
-        }
-
+        ClusterView view = report.Details.View;
+        PacemakerAnswer pacemaker = await FencingReasons.AddAsync(
+            await question.EndAsync(view), view, PacemakerText.IsFencingNews, (start, options.ConnectTimeout), limit.Token);
         return (StatusReport.IsOld(answered)
             ? await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit)
             : report).With(pacemaker);

@@ -99,7 +99,7 @@ internal static class StatusJson
             json.WriteProblems(report.Problems);
         }
 
-        if (report.Pacemaker.WhyNot is { } why)
+        if (report.Pacemaker.Note is { } why)
         {
             json.WriteString("pacemakerError", why);
         }

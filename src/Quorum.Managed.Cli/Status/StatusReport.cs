@@ -28,8 +28,8 @@ internal sealed record StatusReport
     // Null without the question check --without.
     public WithoutAnswer? Without { get; init; }
 
-    // Pacemaker's report affects only the answer of check --without.
-    public PacemakerReport Pacemaker { get; init; } = new();
+    // Pacemaker's answer affects only that of check --without.
+    public PacemakerAnswer Pacemaker { get; init; } = PacemakerAnswer.None;
 
     public IReadOnlyList<ClusterProblem> Problems => ClusterProblems.Of(Details.View, Pacemaker.View);
 
@@ -55,7 +55,7 @@ internal sealed record StatusReport
     };
 
     // With Pacemaker's answer, and with its names for nodes that have none in corosync.conf.
-    public StatusReport With(PacemakerReport pacemaker)
+    public StatusReport With(PacemakerAnswer pacemaker)
     {
         if (pacemaker.View is not { } known || Details.View.Nodes.All(static node => node.Name is not null))
         {

@@ -90,9 +90,9 @@ internal static class StatusText
         if (details.Explanation is { } explanation)
         {
             yield return explanation.Text;
-            string? remedy = report.Pacemaker.View is { } running
-                ? PacemakerText.Remedy(explanation, running, details.View, hasPcs: CrmMon.Find("pcs") is not null)
-                : explanation.Remedy;
+            string? remedy = Isolation.Of(details.View, report.Daemon) ?? (report.Pacemaker.View is { } running
+                ? PacemakerText.Remedy(explanation, running, details.View, PacemakerTool.Find("pcs") is not null)
+                : explanation.Remedy);
             if (remedy is not null)
             {
                 yield return remedy;

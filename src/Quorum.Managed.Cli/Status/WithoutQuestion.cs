@@ -3,53 +3,32 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
 
-// check --without: may these nodes be taken down? words: the nodes as the user has named them. listsServices: whether
-// anybody reads what becomes of the services.
-internal sealed class WithoutQuestion(
-    QuorumConnectionOptions options, string[] words, bool countsServices, bool listsServices)
+// check --without: may these nodes be taken down? words: the nodes as the user has named them.
+internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] words, bool countsServices)
 {
     private const string ThisNode = ".";
     private const string ById = "id:";
 
-    private readonly long _start = Stopwatch.GetTimestamp();
-
-    private bool WantsMoves => countsServices || (listsServices && !ServiceMoves.AreSlow);
-
-    // What is left of the time limit, less a part in which to ask corosync again.
-    private TimeSpan Patience =>
-        (countsServices ? options.ConnectTimeout * 0.8 : CrmMon.PatienceWithin(options.ConnectTimeout))
-        - Stopwatch.GetElapsedTime(_start);
+    private bool WantsMoves => countsServices || !CrmSimulate.IsSlow;
 
     public async ValueTask<StatusReport> AskAsync(AnswerLimit limit)
     {
+        long start = Stopwatch.GetTimestamp();
         await using PacemakerQuestion question = new(options, limit.Token);
         StatusReport report = await AskCorosyncAsync();
         long answered = Stopwatch.GetTimestamp();
-
-        // The scheduler works while crm_mon does. Most often corosync's names are the right ones.
-        string[] guess =
-        [
-            .. words.SelectMany(word => Find(report.Details.View, word)).Select(static node => node.Name)
-                .OfType<string>().Distinct(StringComparer.Ordinal),
-        ];
-        await using ServiceMoves? early = guess.Length > 0 && !question.HasFailed && WantsMoves
-            ? new ServiceMoves(guess, null, Patience, limit.Token)
-            : null;
-        PacemakerReport pacemaker = await question.EndAsync(report.Details.View);
+        PacemakerAnswer pacemaker = await question.EndAsync(report.Details.View);
         (WithoutAnswer answer, string[] down) = Judge(report.With(pacemaker));
+        ServicePlan plan = new(down);
         IReadOnlyList<ServiceMove>? moves = null;
-        PacemakerView? known = answer.ServicesStay == true ? pacemaker.View : null;
-        int services = known is null ? 0 : ServiceMoves.ServicesOn(known, down).Count();
-        if (known is not null && services == 0)
+        if (answer.ServicesStay == true && pacemaker.View is { ListsServices: true } known)
         {
-            moves = [];
-        }
-        else if (known is not null && WantsMoves)
-        {
-            await using ServiceMoves? late = early?.Nodes.ToHashSet(StringComparer.Ordinal).SetEquals(down) == true
-                ? null
-                : new ServiceMoves(down, known, Patience, limit.Token);
-            moves = await (late ?? early)!.EndAsync(known);
+            // The last fifth of the time is for asking corosync again.
+            TimeSpan patience = (options.ConnectTimeout * 0.8) - Stopwatch.GetElapsedTime(start);
+            moves = !plan.ServicesOf(known).Any(plan.Affects) ? []
+                : WantsMoves && await CrmSimulate.RunAsync(null, down, plan.Read, patience, limit.Token)
+                    ? plan.MovesOf(known)
+                    : null;
         }
 
         if (StatusReport.IsOld(answered))
@@ -58,7 +37,10 @@ internal sealed class WithoutQuestion(
             (answer, _) = Judge(report.With(pacemaker));
         }
 
-        return report.With(pacemaker) with { Without = AddMoves(answer, moves, services) };
+        return report.With(pacemaker) with
+        {
+            Without = answer.ServicesStay == true ? AddMoves(answer, moves, plan, pacemaker.View!) : answer,
+        };
 
         ValueTask<StatusReport> AskCorosyncAsync() =>
             StatusQuestion.AskAsync(options, wantsMembers: true, details: options.ConnectTimeout, limit);
@@ -79,6 +61,15 @@ internal sealed class WithoutQuestion(
 
     private static WithoutAnswer NotKnown(string why) => new(new QuorumForecast(null, $"Not known: {why}."));
 
+    // Whether Pacemaker's answer is missing although it could have been had, so that there is no yes. Users who may
+    // not or cannot ask Pacemaker, as in a container, still get the answer about the votes.
+    private static bool IsMissed(PacemakerAnswer pacemaker) => pacemaker.Outcome switch
+    {
+        PacemakerOutcome.NotRunning or PacemakerOutcome.Silent or PacemakerOutcome.OtherCluster => pacemaker.IsInUse,
+        PacemakerOutcome.NotInstalled or PacemakerOutcome.Refused or PacemakerOutcome.TooOld => false,
+        PacemakerOutcome.Answered => false,
+    };
+
     // A member that Pacemaker is about to fence or to shut down is as good as gone.
     private static IEnumerable<PacemakerNode> Going(PacemakerView pacemaker, ClusterView view, List<NodeId> named) =>
         view.Nodes.Where(node => node.State == ClusterNodeState.Member && !named.Contains(node.Id))
@@ -97,10 +88,10 @@ internal sealed class WithoutQuestion(
             return (NotKnown("corosync did not report the votes and the nodes"), []);
         }
 
-        if (report.Pacemaker.IsSilent && view.Nodes.Any(static node => node.Name is null)
+        if (IsMissed(report.Pacemaker) && view.Nodes.Any(static node => node.Name is null)
             && Array.Find(words, word => Find(view, word).Length == 0) is { } unknown)
         {
-            return (NotKnown($"corosync has no node '{unknown}', and {report.Pacemaker.WhyNot}"), []);
+            return (NotKnown($"corosync has no node '{unknown}', and {report.Pacemaker.Note}"), []);
         }
 
         (List<NodeId> named, List<PacemakerNode> remote) = Resolve(view, pacemaker);
@@ -128,14 +119,14 @@ internal sealed class WithoutQuestion(
 
         if (pacemaker is null)
         {
-            // Who may not ask Pacemaker, or cannot, still gets the answer about the votes.
-            string? why = report.Pacemaker.WhyNot ?? (countsServices ? "there is no Pacemaker to ask" : null);
-            answer = answer with { IsInDoubt = report.Pacemaker.IsSilent || countsServices };
+            string? why = report.Pacemaker.Note ?? (countsServices ? "there is no Pacemaker to ask" : null);
+            answer = answer with { IsInDoubt = IsMissed(report.Pacemaker) || countsServices };
             return (why is null
                 ? answer
                 : answer.Add($"Whether a node is left that runs Pacemaker's services is not known: {why}."), []);
         }
 
+        answer = ClusterProblems.OfNodeLists(view, pacemaker) is { } lists ? answer.Add(lists.Text) : answer;
         return PacemakerText.WhyIdle(pacemaker, view, leaving) is { } idle
             ? (answer.Add(idle) with { ServicesStay = false }, [])
             : (answer with { ServicesStay = true },
@@ -176,28 +167,29 @@ internal sealed class WithoutQuestion(
         return (named, remote);
     }
 
-    // services: how many run on the nodes that go down.
-    private WithoutAnswer AddMoves(WithoutAnswer answer, IReadOnlyList<ServiceMove>? moves, int services)
+    private WithoutAnswer AddMoves(
+        WithoutAnswer answer, IReadOnlyList<ServiceMove>? moves, ServicePlan plan, PacemakerView pacemaker)
     {
-        if (answer.ServicesStay != true)
-        {
-            return answer;
-        }
-
         answer = answer with
         {
             Moves = moves,
             CountsServices = countsServices,
             IsInDoubt = countsServices && moves is null,
         };
-        string affected = services == 1 ? "1 service is affected" : $"{services} services are affected";
+        int count = plan.ServicesOf(pacemaker).Count(plan.Affects);
+        string affected = count == 1 ? "1 service is affected" : $"{count} services are affected";
         return moves?.Count(static move => move.IsStranded) switch
         {
+            null when !pacemaker.ListsServices => answer.Add("The services are not known: crm_mon did not list them."),
             null when !WantsMoves => answer.Add($"{affected}: --services shows where each will run."),
             null => answer.Add(
-                $"{affected}, and crm_simulate did not say in time where each will run. It needs Pacemaker 2.1, "
-                + "and in a large cluster a longer --timeout."),
+                $"{affected}, and crm_simulate did not say where each will run. It needs Pacemaker 2.1, and in a "
+                + "large cluster a longer --timeout."),
             0 => answer,
+            // Constraints, capacities or shutdown-lock can keep all services away from nodes that look usable.
+            _ when moves.All(static move => move.To.Count == 0)
+                && moves.Count == plan.ServicesOf(pacemaker).Count(static service => service.Nodes.Any()) =>
+                answer.Add("But Pacemaker would run no service on the other nodes.") with { ServicesStay = false },
             1 => answer.Add("But 1 service does not continue."),
             var lost => answer.Add($"But {lost} services do not continue."),
         };

@@ -14,8 +14,6 @@ internal sealed class PacemakerSeries
     private static readonly string[] NodeStates =
         ["online", "standby", "standby_onfail", "maintenance", "pending", "unclean", "shutdown", "expected_up"];
 
-    private static readonly string[] ResourceStates = ["active", "orphaned", "blocked", "failed", "failure_ignored"];
-
     // "Wed Dec  9 00:36:48 2026": the node that changed the configuration writes its local time, without the zone.
     private static readonly string[] TimeFormats = ["ddd MMM d HH:mm:ss yyyy", "ddd MMM d HH:mm:ss yyyy zzz"];
 
@@ -28,11 +26,8 @@ internal sealed class PacemakerSeries
     private readonly Gauge _thresholds;
     private readonly Gauge _constraints;
 
-    // The elements that the reader is in.
-    private (int Depth, string Id) _clone;
-    private (int Depth, string Id) _group;
+    // The node whose attributes or history the reader is in.
     private string _node = "";
-    private Resource _resource = new("", "", "", "", []);
 
     public PacemakerSeries()
     {
@@ -86,9 +81,6 @@ internal sealed class PacemakerSeries
             case ("nodes", "node") when reader.Depth == 2:
                 ReadNode(reader);
                 break;
-            case ("resources", _):
-                ReadResource(reader);
-                break;
             case ("node_attributes" or "node_history", "node"):
                 _node = Text(reader, "name");
                 break;
@@ -106,15 +98,16 @@ internal sealed class PacemakerSeries
         }
     }
 
-    public void Add(PacemakerView view)
+    public void Add(PacemakerView view, IEnumerable<LocationConstraint> constraints)
     {
         Gauge("stonith_enabled", "Whether Pacemaker fences nodes that are lost.").Set(view.HasFencing ? 1 : 0);
         Gauge("maintenance_mode_enabled", "Whether the whole cluster is in maintenance mode.")
             .Set(view.IsInMaintenance ? 1 : 0);
-    }
+        foreach (PacemakerResource resource in view.Resources)
+        {
+            Add(resource);
+        }
 
-    public void Add(IEnumerable<LocationConstraint> constraints)
-    {
         foreach (LocationConstraint each in constraints)
         {
             _constraints.WithLabels(each.Id, each.Node, each.Resource, each.Role).Set(each.Score);
@@ -166,62 +159,22 @@ internal sealed class PacemakerSeries
         _nodes.WithLabels(name, type, "dc").Set(Is(reader, "is_dc") ? 1 : 0);
     }
 
-    // Resources stand alone, in groups, clones and bundles, and in groups of a clone. Below each are the nodes it runs on.
-    private void ReadResource(XmlReader reader)
+    // Stopped instances of a clone have the same labels. A status is then 1 if it holds for any of them.
+    private void Add(PacemakerResource resource)
     {
-        _clone = reader.Depth <= _clone.Depth ? default : _clone;
-        _group = reader.Depth <= _group.Depth ? default : _group;
-        switch (reader.Name)
+        string role = resource.Role.ToLowerInvariant();
+        string managed = resource.IsManaged ? "true" : "false";
+        foreach (string node in resource.Nodes.DefaultIfEmpty(""))
         {
-            case "clone":
-                _clone = (reader.Depth, Text(reader, "id"));
-                break;
-            case "group":
-                // A clone numbers its groups: web:0, web:1.
-                string id = Text(reader, "id");
-                _group = (reader.Depth, _clone.Id is null ? id : id.Split(':')[0]);
-                break;
-            case "resource":
-                _resource = new Resource(
-                    Text(reader, "id"),
-                    Text(reader, "role").ToLowerInvariant(),
-                    Text(reader, "managed"),
-                    Text(reader, "resource_agent"),
-                    Array.ConvertAll(ResourceStates, state => Is(reader, state)));
-                if (reader.GetAttribute("nodes_running_on") is "0")
-                {
-                    AddResource("");
-                }
-
-                break;
-            case "node":
-                AddResource(Text(reader, "name"));
-                break;
-            default:
-                break;
-        }
-    }
-
-    // Several instances of a clone that run nowhere have the same labels: then the status holds for one of them at least.
-    private void AddResource(string node)
-    {
-        for (int i = 0; i < ResourceStates.Length; i++)
-        {
-            Gauge.Child series = _resources.WithLabels(
-                node,
-                _resource.Id,
-                _resource.Role,
-                _resource.Managed,
-                ResourceStates[i],
-                _resource.Agent,
-                _group.Id ?? "",
-                _clone.Id ?? "");
-            series.Set(_resource.States[i] ? 1 : series.Value);
+            foreach (string state in PacemakerResource.AllStates)
+            {
+                Gauge.Child series = _resources.WithLabels(
+                    node, resource.Id, role, managed, state, resource.Agent, resource.GroupId, resource.CloneId);
+                series.Set(resource.States.Contains(state, StringComparer.Ordinal) ? 1 : series.Value);
+            }
         }
     }
 
     private Gauge Gauge(string name, string help, params string[] labels) =>
         _factory.CreateGauge("ha_cluster_pacemaker_" + name, help, labels);
-
-    private sealed record Resource(string Id, string Role, string Managed, string Agent, bool[] States);
 }

@@ -16,7 +16,7 @@ internal sealed class SourceLog(
 
     public void Write(QuorumSnapshot snapshot)
     {
-        string? problem = pacemaker.Latest?.Problem;
+        string? problem = pacemaker.ProblemOf(poller.Latest.View);
         if (!string.Equals(problem, _pacemaker, StringComparison.Ordinal))
         {
             _pacemaker = problem;

@@ -247,7 +247,7 @@ internal sealed class GatewayMetrics(
 
         if (reading is not null)
         {
-            Set("pacemaker", reading.Duration, reading.Problem is null);
+            Set("pacemaker", reading.Duration, reading.IsComplete);
         }
 
         void Set(string source, TimeSpan time, bool isRead)

@@ -41,7 +41,7 @@ internal sealed class GatewayStatus(
             json.WriteString("name", output.Output);
             json.WriteString("error", output.Problem);
         });
-        WritePacemaker(json);
+        WritePacemaker(json, cluster.View);
         WriteProblems(json, cluster.View);
     });
 
@@ -51,7 +51,7 @@ internal sealed class GatewayStatus(
     {
         PolledCluster cluster = poller.Latest with { Statistics = [] };
         return string.Join('\n', cluster.View.Parts.Select(static part => Code(part.Error)))
-            + OutlineOf(ready) + OutlineOf(alone) + outputs.Text + pacemaker.Latest?.Problem
+            + OutlineOf(ready) + OutlineOf(alone) + outputs.Text + pacemaker.ProblemOf(cluster.View)
             + string.Join(
                 '\n', leaders.Elections.Select(election => $"{leaders.LeadsHere(election)} {election.Leader}"))
             + JsonFields.Line(json => WriteCluster(json, cluster))
@@ -220,7 +220,7 @@ internal sealed class GatewayStatus(
         json.WriteNumber("problemCount", problems.All.Count);
     }
 
-    private void WritePacemaker(Utf8JsonWriter json)
+    private void WritePacemaker(Utf8JsonWriter json, ClusterView view)
     {
         if (pacemaker.Latest is not { } reading)
         {
@@ -230,7 +230,7 @@ internal sealed class GatewayStatus(
 
         json.WriteStartObject("pacemaker");
         json.WriteNumber("ageSeconds", reading.Age.TotalSeconds);
-        json.WriteString("error", reading.Problem);
+        json.WriteString("error", pacemaker.ProblemOf(view));
         json.WriteEndObject();
     }
 

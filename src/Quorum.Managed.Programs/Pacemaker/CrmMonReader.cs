@@ -5,9 +5,9 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Programs;
 
-// Makes a PacemakerView of crm_mon's XML. What it does not know is skipped.
+// The one reader of crm_mon's XML. What it does not know is skipped.
 //
-// Source: the schemas in /usr/share/pacemaker/api, and answers of Pacemaker 2.1.5.
+// Source: the schemas in /usr/share/pacemaker/api, and answers of Pacemaker 2.1.5 and 3.0.0.
 internal sealed class CrmMonReader
 {
     private readonly XmlReader _xml;
@@ -15,40 +15,41 @@ internal sealed class CrmMonReader
     private readonly List<PacemakerNode> _remoteNodes = [];
     private readonly List<(string Target, string? Status, Fencing Fencing)> _fencings = [];
     private readonly List<(string Service, ServiceFailure Failure)> _failures = [];
-    private readonly List<(PacemakerService Service, ServiceInstance Instance)> _instances = [];
+    private readonly List<PacemakerResource> _resources = [];
 
-    // The clones, groups and bundles around the present element, the innermost on top.
+    // The elements of the resource tree around the present one, the innermost on top.
     private readonly Stack<Parent> _parents = [];
 
     // Where the resource that was read last is active.
     private List<string> _places = [];
     private PacemakerView _view = new();
+    private string? _code;
+    private bool _runs;
 
     private CrmMonReader(XmlReader xml) => _xml = xml;
 
-    // Null unless this is an answer with nodes. also: gets the section's name and the reader at each element, of which
-    // it may read attributes. Throws XmlException where the XML is broken.
-    public static PacemakerView? Read(XmlReader xml, Action<string, XmlReader>? also = null)
+    // also: gets the section's name and the reader at each element, of which it may read attributes. Throws
+    // XmlException where the XML is broken.
+    public static PacemakerAnswer Read(XmlReader xml, Action<string, XmlReader>? also = null)
     {
         CrmMonReader reader = new(xml);
-        bool isPacemaker = false;
         string section = "";
-        while (xml.Read())
+        _ = PacemakerTool.Visit(_ =>
         {
-            if (xml.NodeType == XmlNodeType.Element)
-            {
-                isPacemaker |= xml is { Depth: 0, Name: "pacemaker-result" };
-                section = xml.Depth == 1 ? xml.Name : section;
-                also?.Invoke(section, xml);
-                reader.ReadElement(section);
-            }
-        }
+            section = xml.Depth == 1 ? xml.Name : section;
+            also?.Invoke(section, xml);
+            reader.ReadElement(section);
+        })(xml);
 
-        return isPacemaker && reader._nodes.Count > 0 ? reader.Complete() : null;
+        // The codes are CRM_EX_INSUFFICIENT_PRIV and CRM_EX_DISCONNECT.
+        return reader._code switch
+        {
+            "0" when reader._nodes.Count > 0 => new(PacemakerOutcome.Answered, reader.Complete()),
+            "4" => new(PacemakerOutcome.Refused) { WasReached = true },
+            "102" when !reader._runs => new(PacemakerOutcome.NotRunning),
+            _ => new(PacemakerOutcome.Silent) { WasReached = reader._runs },
+        };
     }
-
-    // Whether this element says that the user may not ask: CRM_EX_INSUFFICIENT_PRIV.
-    public static bool IsRefusal(XmlReader xml) => xml.Name is "status" && xml.GetAttribute("code") is "4";
 
     // The element <failure>, which crm_simulate has too.
     public static (string Service, ServiceFailure Failure) FailureOf(XmlReader xml)
@@ -86,6 +87,15 @@ internal sealed class CrmMonReader
     {
         switch (_xml.Depth, section, _xml.Name)
         {
+            case (1, "status", _):
+                _code = Text("code");
+                break;
+            case (1, "pacemakerd", _):
+                _runs = Text("state") is "running";
+                break;
+            case (1, "resources", _):
+                _view = _view with { ListsServices = true };
+                break;
             case (2, "summary", "current_dc"):
                 _view = _view with { IsStarting = _xml.GetAttribute("present") is "false" };
                 break;
@@ -134,6 +144,7 @@ internal sealed class CrmMonReader
             IsUnclean = Is("unclean"),
             IsPending = Is("pending"),
             IsShuttingDown = Is("shutdown"),
+            BadHealth = _xml.GetAttribute("health") is "green" ? null : _xml.GetAttribute("health"),
             IsGuest = _xml.GetAttribute("id_as_resource") is not null,
         };
         string? type = _xml.GetAttribute("type");
@@ -155,47 +166,52 @@ internal sealed class CrmMonReader
             _ = _parents.Pop();
         }
 
-        _ = _parents.TryPeek(out Parent parent);
+        Parent parent = _parents.TryPeek(out Parent outer) ? outer : new Parent(0, "", "", null, false, false);
+        string id = Text("id");
         string? target = _xml.GetAttribute("target_role");
-        bool isDisabled = parent.IsDisabled || Is("disabled")
-            || string.Equals(target, "Stopped", StringComparison.OrdinalIgnoreCase);
-        bool needsPromotion = (parent.NeedsPromotion || Is("multi_state")) && target is not ("Unpromoted" or "Slave");
-        switch (_xml.Name)
+        Parent self = parent with
         {
-            case "clone" or "group" or "bundle" or "replica":
-                bool isClone = parent.IsClone || _xml.Name is "clone";
-                _parents.Push(new Parent(_xml.Depth, _xml.Name is "group", isClone, needsPromotion, isDisabled));
-                break;
-            case "resource":
-                _places = [];
-                _instances.Add((
-                    new PacemakerService(PacemakerService.NameOf(Text("id")), Text("resource_agent"))
-                    {
-                        IsClone = parent.IsClone,
-                        NeedsPromotion = needsPromotion,
-                        // A resource that was deleted is shown until it has stopped.
-                        IsDisabled = isDisabled || Is("orphaned") || Is("removed"),
-                        IsManaged = Text("managed") is not "false",
-                    },
-                    new ServiceInstance(
-                        _places,
-                        IsPromoted: Text("role") is "Promoted" or "Master",
-                        IsFailed: Is("failed"),
-                        IsBlocked: Is("blocked"),
-                        IsBusy: Text("pending") is not ("" or "Monitoring"))));
-                if (parent.IsGroup && isDisabled)
-                {
-                    // The rest of the group waits for this member.
-                    _parents.Push(_parents.Pop() with { IsDisabled = true });
-                }
-
-                break;
-            case "node":
-                _places.Add(Text("name"));
-                break;
-            default:
-                break;
+            Depth = _xml.Depth,
+            IsDisabled = parent.IsDisabled || Is("disabled")
+                || string.Equals(target, "Stopped", StringComparison.OrdinalIgnoreCase),
+            // Only the role shows that a bundle is promotable.
+            NeedsPromotion = (parent.NeedsPromotion || Is("multi_state") || Text("role") is "Unpromoted" or "Slave")
+                && target is not ("Unpromoted" or "Slave"),
+        };
+        if (_xml.Name is "resource")
+        {
+            _resources.Add(new PacemakerResource(id, Text("resource_agent"), Text("role"), _places = [])
+            {
+                States = [.. PacemakerResource.AllStates.Where(Is)],
+                GroupId = self.GroupId,
+                CloneId = self.CloneId,
+                Replica = self.Replica,
+                NeedsPromotion = self.NeedsPromotion,
+                // A resource that was deleted is shown until it has stopped.
+                IsDisabled = self.IsDisabled || Is("orphaned") || Is("removed"),
+                IsManaged = Text("managed") is not "false",
+                IsBusy = Text("pending") is not ("" or "Monitoring"),
+            });
+            if (parent.GroupId.Length > 0 && self.IsDisabled)
+            {
+                // The rest of the group waits for this member.
+                _parents.Push(_parents.Pop() with { IsDisabled = true });
+            }
         }
+        else if (_xml.Name is "node")
+        {
+            _places.Add(Text("name"));
+        }
+
+        _parents.Push(_xml.Name switch
+        {
+            "clone" => self with { CloneId = id },
+            // A clone numbers its groups: web:0, web:1.
+            "group" => self with { GroupId = self.CloneId.Length > 0 ? PacemakerService.NameOf(id) : id },
+            "bundle" => self with { Replica = new Replica(id, Text("type")) },
+            "replica" when self.Replica is { } bundle => self with { Replica = bundle with { Number = id } },
+            _ => self,
+        });
     }
 
     private PacemakerView Complete()
@@ -204,30 +220,21 @@ internal sealed class CrmMonReader
             .ToLookup(static one => one.Target, static one => (one.Status, one.Fencing), StringComparer.Ordinal);
         ILookup<string, ServiceFailure> failures =
             _failures.ToLookup(static one => one.Service, static one => one.Failure, StringComparer.Ordinal);
-        return _view with
+        PacemakerView view = _view with
         {
-            Nodes = [.. _nodes.Select(WithHistory)],
-            RemoteNodes = [.. _remoteNodes.Select(WithHistory)],
-            Services =
-            [
-                .. _instances.GroupBy(static one => one.Service.Name, StringComparer.Ordinal).Select(same =>
-                    same.First().Service with
-                    {
-                        IsDisabled = same.All(static one => one.Service.IsDisabled),
-                        IsManaged = same.All(static one => one.Service.IsManaged),
-                        Instances = [.. same.Select(static one => one.Instance)],
-                        Failures = [.. failures[same.Key].OrderByDescending(static failure => failure.At)],
-                    }),
-            ],
+            Nodes = _nodes,
+            RemoteNodes = _remoteNodes,
+            Resources = _resources,
+            Services = [.. PacemakerService.Of(_resources, failures)],
         };
-
-        PacemakerNode WithHistory(PacemakerNode node) =>
-            node with { IsUnknown = _view.IsStarting, Fencings = NodeFencings.Of(fencings[node.Name]) };
+        return view.WithEachNode(node =>
+            node with { IsUnknown = view.IsStarting, Fencings = NodeFencings.Of(fencings[node.Name]) });
     }
 
     private bool Is(string attribute) => _xml.GetAttribute(attribute) is "true";
 
     private string Text(string attribute) => _xml.GetAttribute(attribute) ?? "";
 
-    private readonly record struct Parent(int Depth, bool IsGroup, bool IsClone, bool NeedsPromotion, bool IsDisabled);
+    private readonly record struct Parent(
+        int Depth, string GroupId, string CloneId, Replica? Replica, bool NeedsPromotion, bool IsDisabled);
 }

@@ -22,6 +22,9 @@ internal sealed record PacemakerNode(NodeId Id, string Name)
 
     public bool IsShuttingDown { get; init; }
 
+    // The colour of its health, if that keeps services away from it (node-health-strategy).
+    public string? BadHealth { get; init; }
+
     // A remote node that runs inside of one of Pacemaker's resources.
     public bool IsGuest { get; init; }
 
@@ -36,9 +39,11 @@ internal sealed record PacemakerNode(NodeId Id, string Name)
     // When the last one was over; null without one, and where the time is not readable.
     public DateTimeOffset? FencedAt => Fencings.Last?.At;
 
+    // Whether it is a working part of the cluster, and no administrator has taken it out.
+    public bool IsInService => IsOnline && !IsStandby && !IsInMaintenance && !IsUnclean && !IsPending && !IsShuttingDown;
+
     // Whether Pacemaker starts services of other nodes on it.
-    public bool TakesServices =>
-        IsOnline && !IsStandby && !IsInMaintenance && !IsUnclean && !IsPending && !IsShuttingDown;
+    public bool TakesServices => IsInService && BadHealth is null;
 
     // In a few words: "standby", "not fenced yet: resources wait", "off, last fenced at 12:35 UTC". isMember: whether
     // corosync has it in the ring. Null when there is nothing to say, or Pacemaker has not noticed a loss yet.
@@ -65,7 +70,8 @@ internal sealed record PacemakerNode(NodeId Id, string Name)
     // A node that is off keeps these modes, and takes no services when it is back.
     private string? WithModes(string? state)
     {
-        string?[] words = [state, IsStandby ? "standby" : null, IsInMaintenance ? "maintenance" : null];
+        string? health = BadHealth is null ? null : "health is " + BadHealth;
+        string?[] words = [state, IsStandby ? "standby" : null, IsInMaintenance ? "maintenance" : null, health];
         return string.Join(", ", words.OfType<string>()) is { Length: > 0 } text ? text : null;
     }
 }

@@ -1,12 +1,11 @@
 using System.Text.Json;
-using System.Xml;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Programs;
 
-// What Pacemaker knows of the cluster, and corosync does not: whether a node that is gone was fenced or left in order,
-// which nodes run no services by an administrator's will, and how the services are. It is for people. No yes of quorum
-// may rest on it: a node can be alive while Pacemaker takes it for gone.
+// What Pacemaker knows of the cluster, and corosync does not: whether a node that is gone was fenced or stopped cleanly,
+// which nodes run no services, and the state of the services. check --without and exec --pacemaker decide by it. No yes
+// about quorum may rest on it, because a node can be alive while Pacemaker takes it for gone.
 internal sealed record PacemakerView
 {
     // The nodes that corosync has too.
@@ -16,6 +15,12 @@ internal sealed record PacemakerView
     public IReadOnlyList<PacemakerNode> RemoteNodes { get; init; } = [];
 
     public IReadOnlyList<PacemakerService> Services { get; init; } = [];
+
+    // What the services consist of, as crm_mon lists it.
+    public IReadOnlyList<PacemakerResource> Resources { get; init; } = [];
+
+    // False if the answer lacks the list of resources. An empty list would mean that nothing runs.
+    public bool ListsServices { get; init; }
 
     // Whether Pacemaker leaves all services as they are, whatever happens (maintenance-mode).
     public bool IsInMaintenance { get; init; }
@@ -31,41 +36,14 @@ internal sealed record PacemakerView
 
     public IEnumerable<PacemakerNode> AllNodes => Nodes.Concat(RemoteNodes);
 
-    // Null when this is no answer of crm_mon, when it is broken, and when Pacemaker does not run.
-    public static PacemakerView? Parse(TextReader xml)
-    {
-        try
-        {
-            using XmlReader reader = XmlReader.Create(xml, XmlProgram.Settings);
-            return CrmMonReader.Read(reader);
-        }
-        catch (XmlException)
-        {
-            return null;
-        }
-    }
-
-    // Whether the answer is that this user may not ask.
-    public static bool IsRefusal(TextReader xml)
-    {
-        try
-        {
-            using XmlReader reader = XmlReader.Create(xml, XmlProgram.Settings);
-            return reader.ReadToDescendant("status") && CrmMonReader.IsRefusal(reader);
-        }
-        catch (XmlException)
-        {
-            return false;
-        }
-    }
-
     public PacemakerNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
 
-    // Whether this is the same cluster as that of corosync's view. The asked daemon can be that of a container or a
-    // simulator, and Pacemaker that of the host.
-    public bool IsOf(ClusterView view) => view.Nodes.Count > 0 && view.Nodes.All(node =>
-        Find(node.Id) is { } known
-        && (node.Name is null || NodeNames.AreSame(node.Name, known.Name)));
+    // Whether Pacemaker has this node of corosync, under the same id and name.
+    public bool Knows(ClusterNode node) =>
+        Find(node.Id) is { } known && (node.Name is null || NodeNames.AreSame(node.Name, known.Name));
+
+    public PacemakerView WithEachNode(Func<PacemakerNode, PacemakerNode> change) =>
+        this with { Nodes = [.. Nodes.Select(change)], RemoteNodes = [.. RemoteNodes.Select(change)] };
 
     // corosync's view, with Pacemaker's name for each node that corosync.conf does not name.
     public ClusterView AddNames(ClusterView view) => view with
@@ -81,7 +59,7 @@ internal sealed record PacemakerView
     public string? Tell(ClusterNode node) => Find(node.Id) is { } known
         ? (known with { IsInMaintenance = known.IsInMaintenance || IsInMaintenance }).Tell(
             node.State is ClusterNodeState.Member or ClusterNodeState.Leaving, HasFencing)
-        : null;
+        : "not known to Pacemaker";
 
     // The field "pacemaker" of a node, the same wherever nodes are written as JSON.
     public void Write(Utf8JsonWriter json, ClusterNode node)

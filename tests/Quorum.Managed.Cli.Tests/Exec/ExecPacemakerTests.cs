@@ -8,11 +8,6 @@ namespace Quorum.Managed.Cli.Tests;
 /// </summary>
 public sealed class ExecPacemakerTests : ExecFixture
 {
-    private const string Refusal = """
-        <pacemaker-result request="crm_mon --output-as=xml"><status code="4" message="Insufficient privileges">
-        <errors><error>crm_mon: Connection to cluster failed: Permission denied</error></errors></status></pacemaker-result>
-        """;
-
     private FakeCrmMon _pacemaker = null!;
 
     [TestCase("online standby", "", "this node is in standby")]
@@ -63,24 +58,6 @@ public sealed class ExecPacemakerTests : ExecFixture
         Assert.That(end.Error, Does.Contain("not permitted after 3 s"));
     }
 
-    [Test]
-    public async Task Pacemaker_that_refuses_this_user_is_wrong_usage()
-    {
-        await using NodeProcess exec = Start(Refusal);
-        CommandResult end = await EndAsync(exec);
-        Assert.That(end.ExitCode, Is.EqualTo(64), end.Error);
-        Assert.That(end.Error, Does.Contain("Run exec as root, or in the group haclient"));
-    }
-
-    [Test]
-    public async Task Program_that_is_too_old_is_wrong_usage_and_names_the_version()
-    {
-        await using NodeProcess exec = Start(new FakeCrmMon(Folder, "", FakeCrmMon.TooOld));
-        CommandResult end = await EndAsync(exec);
-        Assert.That(end.ExitCode, Is.EqualTo(64), end.Error);
-        Assert.That(end.Error, Does.Contain("Pacemaker 2.0.3 and later can"));
-    }
-
     [TestCase("--strict")]
     [TestCase("--leader", "billing")]
     public async Task Options_that_do_not_fit_are_wrong_usage(params string[] options)
@@ -90,11 +67,9 @@ public sealed class ExecPacemakerTests : ExecFixture
         Assert.That(end.Error, Does.Contain("--pacemaker"));
     }
 
-    private NodeProcess Start(string answer, params string[] options) => Start(new FakeCrmMon(Folder, answer), options);
-
-    private NodeProcess Start(FakeCrmMon pacemaker, params string[] options)
+    private NodeProcess Start(string answer, params string[] options)
     {
-        _pacemaker = pacemaker;
+        _pacemaker = new FakeCrmMon(Folder, answer);
         return Start(
         [
             "env", $"PATH={_pacemaker.SearchPath.Value}",

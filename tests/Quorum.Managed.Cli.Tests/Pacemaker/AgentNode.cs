@@ -107,7 +107,7 @@ internal sealed class AgentNode : IDisposable
         File.Delete(InFolder("namesakes"));
         if (isConfigured)
         {
-            Write("namesakes", $"/cib/configuration/resources/primitive[@id='{resource}']\n");
+            Write("namesakes", $"<primitive id=\"{resource}\" class=\"ocf\" provider=\"quorum\"/>\n");
         }
 
         Write("runs/" + resource, runs ? "node2\n" : "");

@@ -9,7 +9,12 @@ public sealed class CrmMonTests
 {
     [Test]
     public async Task Answer_is_read() =>
-        Assert.That((await AskAsync($"cat <<'END'\n{PacemakerViewTests.Healthy}\nEND")).View?.Nodes, Has.Count.EqualTo(2));
+        Assert.That((await AskAsync($"cat <<'END'\n{PacemakerViewTests.Healthy}\nEND"))?.Nodes, Has.Count.EqualTo(2));
+
+    // More than a pipe holds.
+    [Test]
+    public async Task Answer_is_read_after_many_warnings() => Assert.That(
+        await AskAsync($"cat /dev/null; seq 100000 >&2; cat <<'END'\n{PacemakerViewTests.Healthy}\nEND"), Is.Not.Null);
 
     [TestCase("echo 'crm_mon: Connection to cluster failed' >&2; exit 102")]
     [TestCase("echo '<pacemaker-result/>'; exit 0")]
@@ -18,18 +23,18 @@ public sealed class CrmMonTests
     [TestCase("exec sleep infinity")]
     [TestCase("sleep infinity & wait")]
     public async Task No_answer_is_none_and_nothing_is_left(string script) =>
-        Assert.That(await AskAsync(script), Is.EqualTo(default(PacemakerAnswer)));
+        Assert.That(await AskAsync(script), Is.Null);
 
-    [Test]
-    public async Task Program_that_cannot_be_started_is_none() => Assert.That(
-        await CrmMon.AskAsync("/no/such/program", Wait.Bound, CancellationToken.None), Is.EqualTo(default(PacemakerAnswer)));
+    [TestCase("/no/such/program")]
+    [TestCase("/etc/passwd")]
+    public async Task Program_that_cannot_be_started_is_none(string program) =>
+        Assert.That(await RunAsync(program, Wait.Bound), Is.Null);
 
-    // Until Pacemaker 2.0.2.
-    [Test]
-    public async Task Program_that_does_not_know_XML_is_too_old() => Assert.That(
-        await AskAsync(FakeCrmMon.TooOld), Is.EqualTo(new PacemakerAnswer(null, IsTooOld: true)));
+    private static async Task<PacemakerView?> RunAsync(string program, TimeSpan patience) =>
+        (await PacemakerTool.AskAsync([program], static xml => CrmMonReader.Read(xml), patience, CancellationToken.None))
+        .Answer?.View;
 
-    private static async Task<PacemakerAnswer> AskAsync(string script)
+    private static async Task<PacemakerView?> AskAsync(string script)
     {
         string folder = Directory.CreateTempSubdirectory("crm-mon-").FullName;
         try
@@ -38,9 +43,9 @@ public sealed class CrmMonTests
             await File.WriteAllTextAsync(program, $"#!/bin/sh\n: '{folder}'\n{script}\n");
             File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
             // A crm_mon that hangs must not make this test long. One that answers has all the time it needs.
-            bool answers = script.StartsWith("cat", StringComparison.Ordinal) || script == FakeCrmMon.TooOld;
+            bool answers = script.StartsWith("cat", StringComparison.Ordinal);
             TimeSpan patience = answers ? Wait.Bound : TimeSpan.FromSeconds(1);
-            PacemakerAnswer answer = await CrmMon.AskAsync(program, patience, CancellationToken.None);
+            PacemakerView? answer = await RunAsync(program, patience);
             await Wait.UntilAsync(() => !IsRunning(program), "the end of crm_mon");
             return answer;
         }

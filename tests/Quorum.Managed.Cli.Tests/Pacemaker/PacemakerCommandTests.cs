@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
@@ -10,46 +11,74 @@ namespace Quorum.Managed.Cli.Tests;
 [Category(Lane.Slow)]
 public sealed class PacemakerCommandTests
 {
-    private const string Stopped = "echo 'crm_mon: Connection to cluster failed' >&2; exit 102";
-    private const string Refuses = "echo '<pacemaker-result><status code=\"4\"/></pacemaker-result>'; exit 4";
-    private const string Silent = "Pacemaker does not answer on this node";
+    // A stand-in for cibadmin, and the beginning and the end of what crm_simulate says when node3 stops.
+    private const string Cib = "echo '<cib><status><node_state uname=\"node3\"/></status></cib>'";
+    private const string Start = "<pacemaker-result><node name=\"node3\" shutdown=\"true\"/>";
+    private const string End = "<status code=\"0\"/></pacemaker-result>";
 
-    [TestCase("status", 0)]
-    [TestCase("nodes", 0)]
-    [TestCase("check --without 3 --quiet", 2)]
-    public async Task Pacemaker_that_runs_in_the_cluster_and_does_not_answer_is_named(string command, int code)
-    {
-        await using RecordedCluster cluster = new(script: Stopped);
-        await cluster.StartControllerAsync();
-        CommandResult result = await cluster.RunAsync(command);
-        Assert.That(result.Output + result.Error, Does.Contain(Silent));
-        Assert.That(result.ExitCode, Is.EqualTo(code));
-    }
+    private static readonly string Stopped = FakeCrmMon.Outcomes["NotRunning"].Script;
 
     [Test]
     public async Task Pacemaker_that_was_stopped_on_all_nodes_leaves_the_answer_open()
     {
         await using RecordedCluster cluster = new(script: Stopped);
-        cluster.Corosync.SetKey("uidgid.gid.105", CmapValue.Of(1u));
+        cluster.Corosync.SetKey($"uidgid.gid.{RecordedCluster.Haclient ?? "105"}", CmapValue.Of(1u));
         CommandResult result = await cluster.RunAsync("check --without 3 --json");
         JsonElement json = JsonDocument.Parse(result.Output).RootElement;
         Assert.That(result.ExitCode, Is.EqualTo(2));
         Assert.That(json.GetProperty("without").GetProperty("servicesStay").ValueKind, Is.EqualTo(JsonValueKind.Null));
-        Assert.That(json.GetProperty("pacemakerError").GetString(), Does.StartWith(Silent));
+        Assert.That(json.GetProperty("pacemakerError").GetString(), Is.EqualTo("Pacemaker does not run on this node"));
     }
 
-    [TestCase("check --without 3", Stopped, false, 0, @"\AStays quorate without node3: [^.]*\.\n\z")]
-    [TestCase("check --without 3 --services", Stopped, false, 2, "there is no Pacemaker to ask")]
-    [TestCase("check --without 3", Refuses, true, 0, "only root and the group haclient may ask")]
-    [TestCase("check", Stopped, true, 0, @"\Aquorate\n\z")]
-    public async Task Who_has_no_Pacemaker_or_may_not_ask_it_gets_the_answer_about_votes(
-        string command, string script, bool isInUse, int code, string output)
+    [TestCase("check --without 3 --services", false, 2, "there is no Pacemaker to ask")]
+    [TestCase("check --without 3 --quiet", true, 2, "Pacemaker does not run on this node")]
+    [TestCase("check", true, 0, @"\Aquorate\n\z")]
+    public async Task Answer_is_open_only_if_Pacemaker_counts(string command, bool isInUse, int code, string output)
     {
-        await using RecordedCluster cluster = new(script: script);
+        await using RecordedCluster cluster = new(script: Stopped);
         await (isInUse ? cluster.StartControllerAsync() : Task.CompletedTask);
         CommandResult result = await cluster.RunAsync(command);
-        Assert.That(result.Output, Does.Match(output));
-        Assert.That((result.ExitCode, result.Error), Is.EqualTo((code, "")));
+        Assert.That(result.Output + result.Error, Does.Match(output));
+        Assert.That(result.ExitCode, Is.EqualTo(code));
+    }
+
+    [TestCase("check --without 3", 1, "only corosync has node2. Pacemaker is in maintenance mode")]
+    [TestCase("status", 0, "(?s)lists of nodes differ: only corosync has node2.*the whole cluster \\(maintenance")]
+    [TestCase("nodes", 0, "(?s)node1.*maintenance\n.*node2.*not known to Pacemaker\n")]
+    [TestCase("leaders", 0, "lead: node")]
+    public async Task Node_that_only_corosync_lists_changes_no_other_answer(string command, int code, string words)
+    {
+        string answer = Regex.Replace(RecordedCluster.AnswerOf("maintenance"), "<node name=\"node2\".* online=.*", "")
+            .Replace("\"node2\"", "\"node1\"", StringComparison.Ordinal);
+        await using RecordedCluster cluster = new(script: $"cat <<'END'\n{answer}\nEND");
+        cluster.Program("cibadmin", "echo '<xpath-query/>'");
+        CommandResult result = await cluster.RunAsync(command);
+        Assert.That(result.Output, Does.Match(words), result.Error);
+        Assert.That(result.ExitCode, Is.EqualTo(code));
+    }
+
+    // cibadmin answers if yellow keeps no service away.
+    [TestCase("red", "echo '<crm_config/>'", 1)]
+    [TestCase("yellow", "exit 105", 1)]
+    [TestCase("yellow", "echo '<crm_config/>'", 0)]
+    public async Task Node_in_bad_health_takes_no_services(string colour, string cibadmin, int code)
+    {
+        string answer = FakeCrmMon.Answer().Replace(" type=", $" health=\"{colour}\" type=", StringComparison.Ordinal);
+        await using RecordedCluster cluster = new(script: $"echo '{answer}'");
+        cluster.Program("cibadmin", cibadmin);
+        CommandResult result = await cluster.RunAsync("check --without 3");
+        Assert.That(result.ExitCode, Is.EqualTo(code), result.Error);
+        Assert.That(result.Output.Contains($"node1 (health is {colour})", StringComparison.Ordinal), Is.EqualTo(code == 1));
+    }
+
+    [Test]
+    public async Task Answer_without_resources_does_not_mean_that_nothing_runs()
+    {
+        string answer = FakeCrmMon.Answer().Replace("<resources/>", "", StringComparison.Ordinal);
+        await using RecordedCluster cluster = new(script: $"echo '{answer}'");
+        CommandResult result = await cluster.RunAsync("check --without 3 --services");
+        Assert.That(result.Output, Does.Contain("crm_mon did not list them"));
+        Assert.That(result.ExitCode, Is.EqualTo(2));
     }
 
     [TestCase("back-before-its-fencing", "node2", 1, "node3 counts as leaving, because its fencing is pending")]
@@ -72,14 +101,14 @@ public sealed class PacemakerCommandTests
     {
         await using RecordedCluster cluster = new("bound-to-one-node");
         string copy = Path.Combine(cluster.Folder, "copy");
-        cluster.Program("crm_simulate", $"echo \"$CIB_shadow_dir $*\" >'{copy}'; echo '<pacemaker-result/>'");
+        cluster.Program("cibadmin", Cib);
+        cluster.Program("crm_simulate", $"env >'{copy}'; grep -q shutdown \"$5\" && echo '{Start}<actions/>{End}'");
         CommandResult result = await cluster.RunAsync("check --without 3" + flag);
         Assert.That(result.Output, Does.Contain("\n  web has nowhere to go\n"), result.Error);
         Assert.That(result.ExitCode, Is.EqualTo(code));
-        string[] words = (await File.ReadAllTextAsync(copy)).Trim().Split(' ');
-        Assert.That(
-            words[1..], Is.EquivalentTo((string[])["--run", "--output-as=xml", "--live-check", "--node-down=node3"]));
-        Assert.That(words[0], Does.StartWith("/").And.Not.Exist, "the folder for the copy of the configuration");
+        string[] variables = [.. File.ReadLines(copy).Where(static line => Regex.IsMatch(line, "^(CIB|PCMK)_"))];
+        Assert.That(variables, Has.Length.EqualTo(1).And.All.StartWith("CIB_shadow_dir=/"));
+        Assert.That(variables[0].Split('=')[1], Does.Not.Exist, "the folder for the copy of the configuration");
     }
 
     [Test]

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 
 namespace Quorum.Managed.Cli.Tests;
 
 /// <summary>What is read out of crm_mon's answer, also when the answer is broken.</summary>
+[UnsupportedOSPlatform("windows")]
 public sealed class PacemakerViewTests
 {
     // Answers of Pacemaker 2.1.5, without what is not read.
@@ -149,7 +151,7 @@ public sealed class PacemakerViewTests
             {
                 View = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) }),
             },
-            Pacemaker = new(Parse(Healthy)! with { HasFencing = false }),
+            Pacemaker = RecordedCluster.Answered(Parse(Healthy)! with { HasFencing = false }),
         });
         Assert.That(writer.ToString(), says ? Does.Contain("fencing is disabled") : Does.Not.Contain("fencing"));
     }
@@ -184,14 +186,19 @@ public sealed class PacemakerViewTests
     }
 
     [Test]
-    public void View_is_of_the_cluster_with_the_same_nodes()
+    public void View_is_of_the_cluster_that_shares_a_node_and_contradicts_in_no_member()
     {
-        PacemakerView view = Parse(Healthy)!;
-        Assert.That(view.IsOf(Cluster((1, "node1"), (2, "NODE2"))));
-        Assert.That(view.IsOf(Cluster((1, null), (2, null))));
-        Assert.That(view.IsOf(Cluster((1, "node1"), (2, "other"))), Is.False);
-        Assert.That(view.IsOf(Cluster((1, "node1"), (3, "node3"))), Is.False);
-        Assert.That(view.IsOf(new ClusterView()), Is.False);
+        Assert.That(IsOf(Cluster((1, "node1"), (2, "NODE2"))));
+        Assert.That(IsOf(Cluster((1, null), (2, null))));
+        Assert.That(IsOf(Cluster((1, "node1"), (3, "node3"))));
+        Assert.That(IsOf(Cluster((3, "node3"))), Is.False);
+        Assert.That(IsOf(new ClusterView()), Is.False);
+        ClusterView renamed = Cluster((1, "node1"), (2, "other"));
+        Assert.That(IsOf(renamed), Is.False);
+        Assert.That(
+            IsOf(renamed with { Nodes = [renamed.Nodes[0], renamed.Nodes[1] with { State = ClusterNodeState.Absent }] }));
+
+        static bool IsOf(ClusterView view) => RecordedCluster.Answered(Parse(Healthy)!).For(view).View is not null;
     }
 
     private static ClusterView Cluster(params (uint Id, string? Name)[] nodes) => new()
@@ -199,5 +206,5 @@ public sealed class PacemakerViewTests
         Nodes = [.. nodes.Select(static node => new ClusterNode { Id = new NodeId(node.Id), Name = node.Name })],
     };
 
-    private static PacemakerView? Parse(string text) => PacemakerView.Parse(new StringReader(text));
+    private static PacemakerView? Parse(string text) => RecordedCluster.Parse(text);
 }

@@ -15,6 +15,8 @@ public sealed class ProblemTests
     // members: how many nodes corosync has. In the lines, * stands for any text.
     [TestCase("healthy", 3)]
     [TestCase("guest", 3)]
+    [TestCase("bundle", 3)]
+    [TestCase("bundle-in-standby", 3, "Pacemaker: node1 (standby), db-bundle-0 (offline).")]
     [TestCase("standby-and-stopped", 3, "Service web is stopped." + Services, "Pacemaker: node3 (standby).")]
     [TestCase("unmanaged", 3, "Pacemaker: service web (unmanaged).")]
     [TestCase("disabled", 3, "Pacemaker: service web (disabled).")]
@@ -53,7 +55,7 @@ public sealed class ProblemTests
         string answer = string.Join('\n', RecordedCluster.AnswerOf(state).Split('\n')
             .Where(line => state is "fenced" or "fencing-fails"
                 || !line.Contains("completed=", StringComparison.Ordinal)));
-        string[] said = Sentences(Cluster(members), PacemakerView.Parse(new StringReader(answer)));
+        string[] said = Sentences(Cluster(members), RecordedCluster.Parse(answer)!);
         Assert.That(said, Has.Length.EqualTo(lines.Length), string.Join('\n', said));
         foreach ((string line, string pattern) in said.Zip(lines))
         {
@@ -87,6 +89,34 @@ public sealed class ProblemTests
             Is.EqualTo(Expected.Replace('\'', '"')));
     }
 
+    [TestCase("127.0.1.1", "10.0.0.2", false, "This node's address is 127.0.1.1, which no other node can reach")]
+    [TestCase("::1", "fd00::2", false, "This node's address is ::1, which no other node can reach")]
+    [TestCase("10.0.0.1", "127.0.1.1", false, "The address of node2 is 127.0.1.1 here, which is this machine")]
+    [TestCase("10.0.0.1", "10.0.0.1", false, "The address of node2 is 10.0.0.1 here, which is this machine")]
+    [TestCase("10.0.0.1", "10.0.0.2", true, "node2 answers on its link, but is no member")]
+    [TestCase("10.0.0.1", "10.0.0.2", false, "corosync-quorumtool -e 1")]
+    [TestCase("127.0.0.1", "127.0.0.2", false, "corosync-quorumtool -e 1")]
+    public async Task Node_that_sees_why_it_is_alone_is_not_told_to_force_quorum(
+        string own, string other, bool answers, string words)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.Cluster.Kill(2);
+        simulator.Cluster.Kill(3);
+        ClusterView view = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+        view = view with
+        {
+            Nodes =
+            [
+                view.Nodes[0] with { Addresses = [own] },
+                view.Nodes[1] with { Addresses = [other], IsReachable = answers },
+                view.Nodes[2] with { Addresses = [] },
+            ],
+        };
+        using StringWriter writer = new();
+        StatusText.Write(writer, new StatusReport { Details = new() { View = view, Explanation = view.Explain() } });
+        Assert.That(writer.ToString().Trim().Split('\n')[^1], Does.Contain(words));
+    }
+
     [Test]
     public void Many_problems_do_not_flood_the_screen()
     {
@@ -94,7 +124,10 @@ public sealed class ProblemTests
         view = view with
         {
             Services =
-                [.. view.Services, .. Enumerable.Range(0, 2000).Select(static i => new PacemakerService($"r{i}", ""))],
+            [
+                .. view.Services,
+                .. Enumerable.Range(0, 2000).Select(static i => new PacemakerService($"r{i}", [new("", "", "", [])])),
+            ],
         };
         Assert.That(Sentences(Cluster(3), view), Has.Length.EqualTo(12).And.One.StartsWith("There are 1989 more"));
     }
@@ -102,9 +135,9 @@ public sealed class ProblemTests
     [Test]
     public void Words_of_an_agent_and_names_of_nodes_can_harm_neither_terminal_nor_shell()
     {
-        PacemakerView view = PacemakerView.Parse(new StringReader(RecordedCluster.AnswerOf("fencing-fails")
+        PacemakerView view = RecordedCluster.Parse(RecordedCluster.AnswerOf("fencing-fails")
             .Replace("node3", "a;reboot", StringComparison.Ordinal)
-            .Replace("it can", "&amp;#27;[2J" + new string('x', 5000), StringComparison.Ordinal)))!;
+            .Replace("it can", "&amp;#27;[2J" + new string('x', 5000), StringComparison.Ordinal))!;
         IReadOnlyList<ClusterProblem> problems = ClusterProblems.Of(Cluster(3), view);
         Assert.That(problems[0].Command, Is.EqualTo(@"stonith_admin --history \* --verbose"));
         Assert.That(problems[1].Text, Does.Contain("?[2J").And.Length.LessThan(500));
@@ -115,7 +148,7 @@ public sealed class ProblemTests
     {
         ClusterView view = Cluster(3);
         view = view with { Nodes = [.. view.Nodes.Select(static node => node with { Name = null })] };
-        PacemakerReport pacemaker = new(RecordedCluster.ViewOf("guest"));
+        PacemakerAnswer pacemaker = RecordedCluster.Answered(RecordedCluster.ViewOf("guest"));
         StatusReport report = new StatusReport { Details = new() { View = view } }.With(pacemaker);
         Assert.That(NodeNames.Find(report.Details.View.Nodes, "node2").Single().Id, Is.EqualTo(new NodeId(2)));
 
@@ -141,10 +174,11 @@ public sealed class ProblemTests
         ],
     };
 
-    private static string[] Sentences(ClusterView view, PacemakerView? pacemaker)
+    private static string[] Sentences(ClusterView view, PacemakerView pacemaker)
     {
         using StringWriter writer = new();
-        StatusText.Write(writer, new StatusReport { Details = new() { View = view }, Pacemaker = new(pacemaker) });
+        StatusText.Write(writer, new StatusReport { Details = new() { View = view } }
+            .With(RecordedCluster.Answered(pacemaker)));
         return
         [
             .. writer.ToString().Trim().Split('\n')

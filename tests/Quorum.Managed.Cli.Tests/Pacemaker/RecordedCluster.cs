@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using System.Text;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
@@ -20,6 +21,18 @@ internal sealed class RecordedCluster : IAsyncDisposable
         Program("crm_simulate", "exit 1");
     }
 
+    // The number of Pacemaker's group on this machine, or null.
+    public static string? Haclient { get; } = File.ReadLines("/etc/group")
+        .FirstOrDefault(static line => line.StartsWith("haclient:", StringComparison.Ordinal))?.Split(':')[2];
+
+    // Whether commands run as on a machine without Pacemaker's tools.
+    public bool HidesTools { get; set; }
+
+    // The start of a command line. The variables would lead real tools away from the live cluster.
+    public string[] Surroundings => HidesTools
+        ? [.. FakeCrmMon.WithoutTools]
+        : ["env", $"PATH={_pacemaker.SearchPath.Value}", "CIB_shadow=copy", "CIB_file=/copy", "PCMK_ipc_type=socket"];
+
     public string Folder { get; } = Directory.CreateTempSubdirectory("recorded-").FullName;
 
     public QuorumSimulator Corosync { get; } = QuorumSimulator.Start();
@@ -27,7 +40,12 @@ internal sealed class RecordedCluster : IAsyncDisposable
     public static string AnswerOf(string state) => File.ReadAllText(
         Path.Combine(Repository.Root, "tests/Quorum.Managed.Cli.Tests/Pacemaker/Answers", state + ".xml"));
 
-    public static PacemakerView ViewOf(string state) => PacemakerView.Parse(new StringReader(AnswerOf(state)))!;
+    public static PacemakerView ViewOf(string state) => Parse(AnswerOf(state))!;
+
+    public static PacemakerView? Parse(string answer) => PacemakerTool.Parse(
+        new MemoryStream(Encoding.UTF8.GetBytes(answer)), static xml => CrmMonReader.Read(xml))?.View;
+
+    public static PacemakerAnswer Answered(PacemakerView view) => new(PacemakerOutcome.Answered, view);
 
     public void Program(string name, string script)
     {
@@ -44,8 +62,7 @@ internal sealed class RecordedCluster : IAsyncDisposable
     }
 
     public Task<CommandResult> RunAsync(string command) => CommandProcess.EndAsync(CommandProcess.StartUnder(
-        ["env", $"PATH={_pacemaker.SearchPath.Value}"],
-        [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
+        Surroundings, [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
 
     public async ValueTask DisposeAsync()
     {

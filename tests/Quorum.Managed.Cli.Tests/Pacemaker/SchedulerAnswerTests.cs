@@ -8,16 +8,19 @@ namespace Quorum.Managed.Cli.Tests;
 [UnsupportedOSPlatform("windows")]
 public sealed class SchedulerAnswerTests
 {
+    private const string Stops = "<node name='node1' shutdown='true'/>";
+    private const string Ok = "<status code='0'/>";
+
     private static readonly PacemakerView Cluster = new()
     {
         Nodes = [new(new NodeId(1), "node1"), new(new NodeId(2), "node2"), new(new NodeId(3), "node3")],
         Services =
         [
-            new("switch", "stonith:fence_switch") { Instances = [On("node1")] },
-            new("web", "") { Instances = [On("node1")] },
-            new("fs", "") { Instances = [On("node2")] },
-            new("db", "") { Instances = [On("node1") with { IsPromoted = true }, On("node2")], IsClone = true },
-            new("ping", "") { Instances = [On("node1"), On("node2")], IsClone = true },
+            new("switch", [On("switch", "node1") with { Agent = "stonith:fence_switch" }]),
+            new("web", [On("web", "node1")]),
+            new("fs", [On("fs", "node2")]),
+            new("db", [On("db", "node1", "db-clone") with { Role = "Promoted" }, On("db", "node2", "db-clone")]),
+            new("ping", [On("ping", "node1", "ping-clone"), On("ping", "node2", "ping-clone")]),
         ],
     };
 
@@ -25,7 +28,7 @@ public sealed class SchedulerAnswerTests
     [TestCase("", "! web has nowhere to go", "! db runs on node2, and is promoted nowhere", "ping runs on node2")]
     [TestCase(
         """
-        <rsc_action action="start" resource="web" node="node2"/>
+        <rsc_action action="move" resource="web" source="node1" dest="node2"/>
         <rsc_action action="promote" resource="db:0" role="Unpromoted" next-role="Promoted" source="node2"/>
         <rsc_action action="stop" resource="fs" node="node2" reason="unrunnable billing start"/>
         """,
@@ -37,20 +40,32 @@ public sealed class SchedulerAnswerTests
         <rsc_action action="promote" resource="db:1" role="Stopped" next-role="Promoted" dest="node3"/>
         <rsc_action action="restart" resource="ping:1" source="node2"/>
         """,
-        "! web has nowhere to go", "fs moves from node2 to node3", "db is promoted on node3", "ping runs on node2")]
-    public void Services_that_change_are_listed_and_the_stranded_ones_first(string actions, params string[] lines)
-    {
-        ServicePlan plan = new(["node1"]);
-        using XmlReader reader = XmlReader.Create(new StringReader($"<actions>{actions}</actions>"));
-        while (reader.Read())
-        {
-            plan.Read(reader);
-        }
+        "! web has nowhere to go",
+        "fs moves from node2 to node3",
+        "db is promoted on node3",
+        "ping runs on node2, and is restarted on node2")]
+    public void Services_that_change_are_listed_and_the_stranded_ones_first(string actions, params string[] lines) =>
+        Assert.That(Forecast(Cluster, $"{Stops}<actions>{actions}</actions>{Ok}"), Is.EqualTo(lines));
 
-        Assert.That(
-            plan.MovesOf(Cluster).Select(static move => $"{(move.IsStranded ? "! " : "")}{move.Service} {move.Text}"),
-            Is.EqualTo(lines));
-    }
+    [TestCase(Stops + Ok)]
+    [TestCase(Stops + "<actions/>")]
+    [TestCase(Stops + "<actions/><status code='1'/>")]
+    [TestCase("<node name='node1' shutdown='false'/><actions/>" + Ok)]
+    [TestCase(Stops + "<actions><rsc_action action='teleport' resource='fs' node='node2'/></actions>" + Ok)]
+    [TestCase(Stops + "<actions><rsc_action action='stop' resource='fs'/></actions>" + Ok)]
+    [TestCase(Stops + "<actions><rsc_action action='stop' node='node2'/></actions>" + Ok)]
+    public void Answer_that_lacks_a_part_is_no_forecast(string answer) => Assert.That(Forecast(Cluster, answer), Is.Null);
+
+    // Answers of crm_mon and crm_simulate about saved configurations.
+    [TestCase("bundle", "db-bundle runs on node2, node3")]
+    [TestCase("bundle-of-one", "db-bundle runs on node2")]
+    [TestCase("bundle-pinned", "! db-bundle has nowhere to go")]
+    [TestCase("bundle-promoted", "db-bundle is promoted on node2")]
+    [TestCase("bundle-promoted-nowhere", "! db-bundle runs on node2, node3, and is promoted nowhere")]
+    [TestCase("bundle-of-containers", "db-bundle runs on node2, node3")]
+    public void Bundle_is_one_service_that_is_lost_only_with_its_last_replica(string state, string line) => Assert.That(
+        Forecast(RecordedCluster.ViewOf(state), Stops + RecordedCluster.AnswerOf(state + ".actions") + Ok),
+        Is.EqualTo((string[])[line]));
 
     [Test]
     public void Inputs_of_a_fencing_are_the_last_warnings_before_its_end()
@@ -99,5 +114,14 @@ public sealed class SchedulerAnswerTests
         Assert.That(decision.Reason, Is.EqualTo(reason));
     }
 
-    private static ServiceInstance On(string node) => new([node], false, false, false, false);
+    private static PacemakerResource On(string id, string node, string clone = "") =>
+        new(id, "", "Started", [node]) { CloneId = clone };
+
+    private static IEnumerable<string>? Forecast(PacemakerView view, string answer)
+    {
+        ServicePlan plan = new(["node1"]);
+        using XmlReader reader = XmlReader.Create(new StringReader($"<pacemaker-result>{answer}</pacemaker-result>"));
+        _ = PacemakerTool.Visit(plan.Read)(reader);
+        return plan.MovesOf(view)?.Select(static move => $"{(move.IsStranded ? "! " : "")}{move.Service} {move.Text}");
+    }
 }

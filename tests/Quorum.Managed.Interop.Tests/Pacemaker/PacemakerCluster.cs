@@ -21,6 +21,9 @@ internal sealed class PacemakerCluster : IAsyncDisposable
     private PacemakerCluster() =>
         _guard = NodeProcess.Start(["setsid", "--fork", Program, "guard"], _environment, keepOutput: true);
 
+    /// <summary>The variables by which a script finds this cluster.</summary>
+    public KeyValuePair<string, string>[] Variables => [.. _environment];
+
     /// <summary>What the power switch has done: a line for each node that it has turned off.</summary>
     public string Fencings
     {

@@ -13,14 +13,14 @@ internal static class PacemakerText
     private static readonly TimeSpan FencingNews = TimeSpan.FromDays(3);
 
     // What an administrator should know besides the problems. Nothing on a healthy cluster.
-    public static IEnumerable<string> Sentences(PacemakerReport report, ClusterView view)
+    public static IEnumerable<string> Sentences(PacemakerAnswer answer, ClusterView view)
     {
-        if (report.IsTooOld || report.IsSilent)
+        if (answer.Note is { } note)
         {
-            yield return $"Pacemaker: not known, because {report.WhyNot}.";
+            yield return $"Pacemaker: not known, because {note}.";
         }
 
-        if (report.View is not { } pacemaker)
+        if (answer.View is not { } pacemaker)
         {
             yield break;
         }

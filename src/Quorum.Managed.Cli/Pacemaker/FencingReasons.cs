@@ -15,35 +15,31 @@ internal static class FencingReasons
     // No fencing takes longer. An older file is of another event.
     private static readonly TimeSpan LongestFencing = TimeSpan.FromMinutes(15);
 
-    // Adds the reason to the last fencing of each node that is wanted, if this node asked for it. Never throws.
-    public static async Task<PacemakerView> AddAsync(
-        PacemakerView pacemaker,
+    // Adds the reason to the last fencing of each node that is wanted, if this node asked for it. time: when the
+    // command asked Pacemaker, and its --timeout. Never throws.
+    public static async Task<PacemakerAnswer> AddAsync(
+        PacemakerAnswer answer,
         ClusterView view,
         Func<PacemakerNode, bool> isWanted,
-        TimeSpan patience,
+        (long Asked, TimeSpan Timeout) time,
         CancellationToken cancellationToken)
     {
-        long start = Stopwatch.GetTimestamp();
-        return pacemaker with
+        Dictionary<string, Fencing> explained = new(StringComparer.Ordinal);
+        foreach (PacemakerNode node in answer.View?.AllNodes.Where(isWanted) ?? [])
         {
-            Nodes = await AddAsync(pacemaker.Nodes),
-            RemoteNodes = await AddAsync(pacemaker.RemoteNodes),
-        };
-
-        async Task<List<PacemakerNode>> AddAsync(IReadOnlyList<PacemakerNode> nodes)
-        {
-            List<PacemakerNode> all = [];
-            foreach (PacemakerNode node in nodes)
+            if (node.Fencings.Last is { IsByPacemaker: true, At: { } end } last
+                && IsLocal(answer.View!, view, last.Origin))
             {
-                all.Add(node.Fencings.Last is { IsByPacemaker: true, At: { } end } last
-                    && isWanted(node) && IsLocal(pacemaker, view, last.Origin)
-                    && await FindAsync(node.Name, end) is { } reason
-                    ? node with { Fencings = node.Fencings with { Last = last with { Reason = reason } } }
-                    : node);
+                explained[node.Name] = last with { Reason = await FindAsync(node.Name, end) };
             }
-
-            return all;
         }
+
+        return answer with
+        {
+            View = answer.View?.WithEachNode(node => explained.TryGetValue(node.Name, out Fencing? last)
+                ? node with { Fencings = node.Fencings with { Last = last } }
+                : node),
+        };
 
         async Task<string?> FindAsync(string node, DateTimeOffset end)
         {
@@ -51,10 +47,9 @@ internal static class FencingReasons
             {
                 foreach (FileInfo input in InputsBefore(end, Inputs))
                 {
-                    TimeSpan left = patience - Stopwatch.GetElapsedTime(start);
+                    TimeSpan left = CrmMon.PatienceWithin(time.Timeout) - Stopwatch.GetElapsedTime(time.Asked);
                     FencingDecision decision = new(node);
-                    string[] arguments = ["--show-failcounts", "--xml-file", input.FullName];
-                    if (await CrmSimulate.RunAsync(arguments, decision.Read, left, cancellationToken)
+                    if (await CrmSimulate.RunAsync(input.FullName, [], decision.Read, left, cancellationToken)
                         && decision.Reason is { } reason)
                     {
                         return reason;

@@ -1,0 +1,83 @@
+namespace Quorum.Managed.Cli;
+
+// Asks Pacemaker while the caller asks corosync, so that Pacemaker costs hardly any time. Its answer has no part in
+// that about quorum.
+internal sealed class PacemakerQuestion : IAsyncDisposable
+{
+    // Pacemaker allows its group to use corosync when it starts, and the key stays until corosync ends.
+    private const string AllowedGroups = "uidgid.gid.";
+
+    private readonly QuorumConnectionOptions _options;
+    private readonly CancellationTokenSource _end;
+    private readonly Task<PacemakerAnswer> _answer;
+
+    public PacemakerQuestion(QuorumConnectionOptions options, CancellationToken cancellationToken)
+    {
+        _options = options;
+        _end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        _answer = CrmMon.AskAsync(CrmMon.PatienceWithin(options.ConnectTimeout), _end.Token);
+    }
+
+    // view: corosync's, to tell whether the answer is about the same cluster. Without it the command has already
+    // failed. Never throws: if the time limit ends first, the answer about quorum stands without Pacemaker.
+    public async Task<PacemakerAnswer> EndAsync(ClusterView view)
+    {
+        if (view.Nodes.Count == 0)
+        {
+            return PacemakerAnswer.None;
+        }
+
+        await ((Task)_answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        PacemakerAnswer answer =
+            _answer.IsCompletedSuccessfully ? (await _answer).For(view) : new(PacemakerOutcome.Silent);
+        return answer with
+        {
+            IsInUse = answer.View is not null || await IsInUseAsync(answer.Outcome != PacemakerOutcome.NotInstalled),
+        };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await ((Task)_answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _end.Dispose();
+    }
+
+    // The number of Pacemaker's group, or null. The static binary cannot ask the C library for it.
+    private static string? Haclient() => File.Exists("/etc/group")
+        ? File.ReadLines("/etc/group").Select(static line => line.Split(':'))
+            .FirstOrDefault(static fields => fields is ["haclient", _, _, _])?[2]
+        : null;
+
+    // An installed crm_mon proves nothing: the package may be unused, and the asked daemon may be a simulator. So this
+    // asks corosync whether Pacemaker runs on any member, or has run on this node since corosync started. If that
+    // stays open, an installed Pacemaker counts as used.
+    private async Task<bool> IsInUseAsync(bool isInstalled)
+    {
+        QuorumConnectionOptions options = _options with
+        {
+            ConnectTimeout = _options.ConnectTimeout / 4,
+            RequestTimeout = _options.RequestTimeout / 4,
+        };
+        try
+        {
+            string? group = Haclient();
+            await using CmapConnection map = await CmapConnection.ConnectAsync(options, cancellationToken: _end.Token);
+            if (isInstalled && (group is null
+                ? await map.ListKeysAsync(AllowedGroups, _end.Token).AnyAsync(_end.Token)
+                : await map.GetAsync(AllowedGroups + group, _end.Token) is not null))
+            {
+                return true;
+            }
+
+            await using CpgConnection groups =
+                await CpgConnection.ConnectAsync(ServiceOptions.Of<CpgConnectionOptions>(options), _end.Token);
+            return await PacemakerPresence.RunsAsync(groups, _end.Token);
+        }
+        catch (Exception e) when (e is QuorumException or OperationCanceledException or ObjectDisposedException
+            or IOException or UnauthorizedAccessException)
+        {
+            return isInstalled;
+        }
+    }
+}

@@ -1,0 +1,176 @@
+using System.IO.Pipes;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Xml;
+
+[assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+
+namespace Quorum.Managed.Programs;
+
+// Runs one of Pacemaker's tools, and reads its XML while the tool writes it: a large cluster's answer has megabytes.
+// The tool gets none of the caller's variables, because CIB_file, CIB_shadow and others lead it to another cluster.
+// .NET's Process is not used, because it aborts a program that reaps all of its children, as quorum exec does.
+internal static partial class PacemakerTool
+{
+    // The tools are in sbin, which is not in every user's path.
+    private static readonly string[] SystemFolders = ["/usr/sbin", "/sbin", "/usr/local/sbin"];
+
+    private static readonly XmlReaderSettings Settings = new()
+    {
+        DtdProcessing = DtdProcessing.Prohibit,
+        XmlResolver = null,
+        IgnoreComments = true,
+        IgnoreWhitespace = true,
+        // A broken answer might never end.
+        MaxCharactersInDocument = 256 * 1024 * 1024,
+    };
+
+    // The path of the program with this name, or null if it is not installed.
+    public static string? Find(string name) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+        .Where(static folder => folder.StartsWith('/'))
+        .Concat(SystemFolders)
+        .Select(folder => Path.Combine(folder, name))
+        .FirstOrDefault(File.Exists);
+
+    // Answer: what read made of the XML. Null if the tool is missing, took longer than patience, or wrote no complete
+    // XML. Errors: the beginning of its standard error. Throws OperationCanceledException only.
+    public static async Task<(T? Answer, string Errors)> AskAsync<T>(
+        string[] command,
+        Func<XmlReader, T?> read,
+        TimeSpan patience,
+        CancellationToken cancellationToken,
+        params string[] environment)
+        where T : class
+    {
+        if (Find(command[0]) is not { } program || patience <= TimeSpan.Zero)
+        {
+            return (null, "");
+        }
+
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(patience);
+        try
+        {
+            using AnonymousPipeServerStream output = new(PipeDirection.In);
+            using AnonymousPipeServerStream errors = new(PipeDirection.In);
+            int pid = Start(program, command, environment, output, errors);
+            try
+            {
+                Task<string> complaints = ReadStartAsync(errors, limit.Token);
+                T? answer = await OnOwnThreadAsync(() => Parse(output, read)).WaitAsync(limit.Token)
+                    .ConfigureAwait(false);
+                return (answer, await complaints.ConfigureAwait(false));
+            }
+            finally
+            {
+                await EndAsync(pid).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TaskSchedulerException
+            || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        {
+            return (null, "");
+        }
+    }
+
+    // Makes a reader for AskAsync out of a method that looks at the attributes of each element.
+    public static Func<XmlReader, object> Visit(Action<XmlReader> visit) => xml =>
+    {
+        while (xml.Read())
+        {
+            if (xml.NodeType == XmlNodeType.Element)
+            {
+                visit(xml);
+            }
+        }
+
+        return xml;
+    };
+
+    // Null if the stream has no XML, or ends in the middle of it.
+    public static T? Parse<T>(Stream output, Func<XmlReader, T?> read)
+        where T : class
+    {
+        try
+        {
+            using XmlReader reader = XmlReader.Create(output, Settings);
+            return read(reader);
+        }
+        catch (Exception e) when (e is XmlException or IOException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    private static Task<T> OnOwnThreadAsync<T>(Func<T> blocking) => Task.Factory.StartNew(
+        blocking, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // The rest is read too, because the tool would wait for room in the pipe.
+    private static async Task<string> ReadStartAsync(Stream errors, CancellationToken limit)
+    {
+        byte[] start = new byte[4096];
+        int count = await errors.ReadAtLeastAsync(start, start.Length, false, limit).ConfigureAwait(false);
+        await errors.CopyToAsync(Stream.Null, limit).ConfigureAwait(false);
+        return Encoding.UTF8.GetString(start, 0, count);
+    }
+
+    // The tool gets a process group of its own, so that its children can be killed with it.
+    private static unsafe int Start(
+        string program, string[] command, string[] environment, params AnonymousPipeServerStream[] outputs)
+    {
+        const short newGroup = 2; // POSIX_SPAWN_SETPGROUP
+        nint* attributes = stackalloc nint[64];
+        nint* actions = stackalloc nint[64];
+        _ = InitAttributes(attributes) | SetFlags(attributes, newGroup) | InitActions(actions);
+        int error = AddOpen(actions, 0, "/dev/null", 0, 0)
+            | AddDup2(actions, (int)outputs[0].ClientSafePipeHandle.DangerousGetHandle(), 1)
+            | AddDup2(actions, (int)outputs[1].ClientSafePipeHandle.DangerousGetHandle(), 2);
+        int pid = 0;
+        error = error != 0
+            ? error
+            : Spawn(&pid, program, actions, attributes, [.. command, null], [.. environment, null]);
+        _ = DestroyActions(actions);
+        Array.ForEach(outputs, static pipe => pipe.DisposeLocalCopyOfClientHandle());
+        return error == 0 ? pid : throw new IOException($"{program} cannot be started.");
+    }
+
+    // If exec has already reaped the tool, its number may be another process's, and gets no signal.
+    private static async Task EndAsync(int pid)
+    {
+        const int noHang = 1; // WNOHANG
+        if (Waitpid(pid, 0, noHang) == 0 && Kill(-pid, SignalNumber.Kill) == 0)
+        {
+            // A process that hangs in the kernel does not end, and must not hold up the answer.
+            await ((Task)OnOwnThreadAsync(() => Waitpid(pid, 0, 0)).WaitAsync(TimeSpan.FromMilliseconds(200)))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
+    private static unsafe partial int Spawn(
+        int* pid, string path, void* actions, void* attributes, [In] string?[] arguments, [In] string?[] environment);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_init")]
+    private static unsafe partial int InitAttributes(void* attributes);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setflags")]
+    private static unsafe partial int SetFlags(void* attributes, short flags);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_init")]
+    private static unsafe partial int InitActions(void* actions);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_adddup2")]
+    private static unsafe partial int AddDup2(void* actions, int descriptor, int target);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_addopen", StringMarshalling = StringMarshalling.Utf8)]
+    private static unsafe partial int AddOpen(void* actions, int target, string path, int flags, uint mode);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_destroy")]
+    private static unsafe partial int DestroyActions(void* actions);
+
+    [LibraryImport("libc", EntryPoint = "waitpid")]
+    private static partial int Waitpid(int pid, nint status, int options);
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int Kill(int pid, SignalNumber signal);
+}

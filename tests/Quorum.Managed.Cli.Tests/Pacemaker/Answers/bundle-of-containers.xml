@@ -1,0 +1,39 @@
+<pacemaker-result api-version="2.25" request="crm_mon --output-as=xml --fence-history=0 --inactive">
+  <summary>
+    <stack type="unknown"/>
+    <current_dc present="true" version="" name="node1" id="1" with_quorum="true" mixed_version="false"/>
+    <last_update time="Sat Dec 26 04:34:05 2026"/>
+    <last_change time="" user="" client="" origin=""/>
+    <nodes_configured number="3"/>
+    <resources_configured number="4" disabled="0" blocked="0"/>
+    <cluster_options stonith-enabled="true" symmetric-cluster="true" no-quorum-policy="stop" maintenance-mode="false" stop-all-resources="false" stonith-timeout-ms="60000" priority-fencing-delay-ms="0"/>
+  </summary>
+  <nodes>
+    <node name="node1" id="1" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="true" resources_running="2" type="member"/>
+    <node name="node2" id="2" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="false" resources_running="1" type="member"/>
+    <node name="node3" id="3" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="false" resources_running="1" type="member"/>
+  </nodes>
+  <resources>
+    <bundle id="db-bundle" type="podman" image="db" unique="false" managed="true" failed="false">
+      <replica id="0">
+        <resource id="db-bundle-podman-0" resource_agent="ocf:heartbeat:podman" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="node1" id="1" cached="true"/>
+        </resource>
+      </replica>
+      <replica id="1">
+        <resource id="db-bundle-podman-1" resource_agent="ocf:heartbeat:podman" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="node2" id="2" cached="true"/>
+        </resource>
+      </replica>
+      <replica id="2">
+        <resource id="db-bundle-podman-2" resource_agent="ocf:heartbeat:podman" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="node3" id="3" cached="true"/>
+        </resource>
+      </replica>
+    </bundle>
+    <resource id="switch" resource_agent="stonith:fence_dummy" role="Started" active="true" orphaned="false" blocked="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+      <node name="node1" id="1" cached="true"/>
+    </resource>
+  </resources>
+  <status code="0" message="OK"/>
+</pacemaker-result>
