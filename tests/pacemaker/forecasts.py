@@ -29,7 +29,7 @@ SHORT = ("all-kinds", "needs-three-clones", "health-red")
 AGENT = f"""#!/bin/sh
 name=${{OCF_RESOURCE_INSTANCE%:*}}
 state=/run/noted-$name
-score() {{ [ "$OCF_RESKEY_CRM_meta_promotable" != true ] || crm_attribute -l reboot -n "master-$name" "$@"; }}
+score() {{ [ "$name" != db ] || crm_attribute -l reboot -n "master-$name" "$@"; }}
 case $1 in
 meta-data) echo '<resource-agent name="noted"><version>1.1</version><parameters/><actions/></resource-agent>'; exit ;;
 monitor) [ -e "$state" ] || exit 7; read -r code <"$state"; exit "$code" ;;
