@@ -28,7 +28,7 @@ public sealed class FakeCrmMon
         SearchPath = new("PATH", $"{folder}:{Environment.GetEnvironmentVariable("PATH")}");
     }
 
-    /// <summary>For each result of a question to Pacemaker, a script that gives it, and the words that name it.</summary>
+    /// <summary>For each result of a question to Pacemaker, a script that gives it, and its words.</summary>
     public static IReadOnlyDictionary<string, (string Script, string? Words)> Outcomes { get; } =
         new Dictionary<string, (string, string?)>
         {

@@ -239,16 +239,7 @@ internal sealed class ClusterTableCommand(
             {
                 await using PacemakerQuestion? question = AskPacemaker(limit.Token);
                 ClusterView view = await reader.ReadAsync(limit.Token);
-                if (question is not null)
-                {
-                    _pacemaker = await FencingReasons.AddAsync(
-                        await question.EndAsync(view),
-                        view,
-                        static _ => true,
-                        (_askedPacemaker!.Value, options.ConnectTimeout),
-                        limit.Token);
-                }
-
+                _pacemaker = question is null ? _pacemaker : await question.EndAsync(view, static _ => true);
                 return view.Parts.All(static part => part.IsMissing) && CauseOf(view) is { } error
                     ? throw error
                     : tableOf(view, _pacemaker);

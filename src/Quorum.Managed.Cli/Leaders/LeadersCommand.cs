@@ -48,7 +48,8 @@ internal static class LeadersCommand
             [.. leaders.Where(pair => name is null || string.Equals(pair.Key, name, StringComparison.Ordinal))];
         if (whyNot is not null)
         {
-            host.WriteError($"not known: the leaders that Pacemaker has chosen, because {whyNot}.");
+            host.WriteError($"not known: the leaders that Pacemaker has chosen, because {whyNot}. Ask as root on a "
+                + "node where 'crm_mon -1' answers.");
             if (shown.Length == 0)
             {
                 return ExitCodes.Unknown;

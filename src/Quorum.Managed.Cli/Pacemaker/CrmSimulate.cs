@@ -35,7 +35,7 @@ internal static class CrmSimulate
                     ["cibadmin", "--query"], xml => Copy(xml, copy, stopping), patience, cancellationToken)).Answer;
                 return input is not null && (await PacemakerTool.AskAsync(
                     ["crm_simulate", "--run", "--output-as=xml", "--show-failcounts", "--xml-file", input],
-                    PacemakerTool.Visit(visit),
+                    xml => PacemakerTool.Visit(xml, visit),
                     patience - Stopwatch.GetElapsedTime(start),
                     cancellationToken,
                     "CIB_shadow_dir=" + folder.FullName)).Answer is not null;

@@ -15,54 +15,36 @@ internal static class FencingReasons
     // No fencing takes longer. An older file is of another event.
     private static readonly TimeSpan LongestFencing = TimeSpan.FromMinutes(15);
 
-    // Adds the reason to the last fencing of each node that is wanted, if this node asked for it. time: when the
-    // command asked Pacemaker, and its --timeout. Never throws.
-    public static async Task<PacemakerAnswer> AddAsync(
-        PacemakerAnswer answer,
-        ClusterView view,
-        Func<PacemakerNode, bool> isWanted,
-        (long Asked, TimeSpan Timeout) time,
-        CancellationToken cancellationToken)
+    // Adds the reason to the node's last fencing, if this node asked for that fencing. Never throws.
+    public static async Task<PacemakerNode> AddAsync(
+        PacemakerNode node, PacemakerView pacemaker, ClusterView view, TimeSpan patience, CancellationToken limit)
     {
-        Dictionary<string, Fencing> explained = new(StringComparer.Ordinal);
-        foreach (PacemakerNode node in answer.View?.AllNodes.Where(isWanted) ?? [])
+        if (node.Fencings.Last is not { IsByPacemaker: true, At: { } end } last
+            || !IsLocal(pacemaker, view, last.Origin))
         {
-            if (node.Fencings.Last is { IsByPacemaker: true, At: { } end } last
-                && IsLocal(answer.View!, view, last.Origin))
-            {
-                explained[node.Name] = last with { Reason = await FindAsync(node.Name, end) };
-            }
+            return node;
         }
 
-        return answer with
+        long start = Stopwatch.GetTimestamp();
+        try
         {
-            View = answer.View?.WithEachNode(node => explained.TryGetValue(node.Name, out Fencing? last)
-                ? node with { Fencings = node.Fencings with { Last = last } }
-                : node),
-        };
-
-        async Task<string?> FindAsync(string node, DateTimeOffset end)
-        {
-            try
+            foreach (FileInfo input in InputsBefore(end, Inputs))
             {
-                foreach (FileInfo input in InputsBefore(end, Inputs))
+                TimeSpan left = patience - Stopwatch.GetElapsedTime(start);
+                FencingDecision decision = new(node.Name);
+                if (await CrmSimulate.RunAsync(input.FullName, [], decision.Read, left, limit)
+                    && decision.Reason is { } reason)
                 {
-                    TimeSpan left = CrmMon.PatienceWithin(time.Timeout) - Stopwatch.GetElapsedTime(time.Asked);
-                    FencingDecision decision = new(node);
-                    if (await CrmSimulate.RunAsync(input.FullName, [], decision.Read, left, cancellationToken)
-                        && decision.Reason is { } reason)
-                    {
-                        return reason;
-                    }
+                    return node with { Fencings = node.Fencings with { Last = last with { Reason = reason } } };
                 }
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
-            {
-                // The fencing is shown without its reason.
-            }
-
-            return null;
         }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            // The fencing is shown without its reason.
+        }
+
+        return node;
     }
 
     // The last fencing in words, with the place to look if the reason is not known here.

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Quorum.Managed.Cli;
 
 // Asks Pacemaker while the caller asks corosync, so that Pacemaker costs hardly any time. Its answer has no part in
@@ -7,6 +9,7 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
     // Pacemaker allows its group to use corosync when it starts, and the key stays until corosync ends.
     private const string AllowedGroups = "uidgid.gid.";
 
+    private readonly long _start = Stopwatch.GetTimestamp();
     private readonly QuorumConnectionOptions _options;
     private readonly CancellationTokenSource _end;
     private readonly Task<PacemakerAnswer> _answer;
@@ -20,7 +23,8 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
 
     // view: corosync's, to tell whether the answer is about the same cluster. Without it the command has already
     // failed. Never throws: if the time limit ends first, the answer about quorum stands without Pacemaker.
-    public async Task<PacemakerAnswer> EndAsync(ClusterView view)
+    // needsReason: the nodes for which the command shows why they were fenced.
+    public async Task<PacemakerAnswer> EndAsync(ClusterView view, Func<PacemakerNode, bool>? needsReason = null)
     {
         if (view.Nodes.Count == 0)
         {
@@ -30,10 +34,19 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
         await ((Task)_answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         PacemakerAnswer answer =
             _answer.IsCompletedSuccessfully ? (await _answer).For(view) : new(PacemakerOutcome.Silent);
-        return answer with
+        if (answer.View is not { } known)
         {
-            IsInUse = answer.View is not null || await IsInUseAsync(answer.Outcome != PacemakerOutcome.NotInstalled),
-        };
+            return answer with { IsInUse = await IsInUseAsync(answer.Outcome != PacemakerOutcome.NotInstalled) };
+        }
+
+        foreach (PacemakerNode node in known.AllNodes.Where(needsReason ?? (static _ => false)))
+        {
+            TimeSpan left = CrmMon.PatienceWithin(_options.ConnectTimeout) - Stopwatch.GetElapsedTime(_start);
+            PacemakerNode explained = await FencingReasons.AddAsync(node, known, view, left, _end.Token);
+            known = known.WithEachNode(one => ReferenceEquals(one, node) ? explained : one);
+        }
+
+        return answer with { View = known, IsInUse = true };
     }
 
     public async ValueTask DisposeAsync()

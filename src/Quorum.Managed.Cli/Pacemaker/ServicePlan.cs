@@ -102,7 +102,7 @@ internal sealed class ServicePlan(IReadOnlyList<string> nodes)
         string[] before = Set(service.Nodes);
         string[] after = Set(before.Except(steps.Select(static step => step.From), same)
             .Concat(steps.Select(static step => step.To)).Except(nodes, same));
-        string[] promoted = Set(service.Instances.Where(static one => one.IsPromoted).SelectMany(static one => one.Nodes));
+        string[] promoted = Set(service.Instances.SelectMany(static one => one.IsPromoted ? one.Nodes : []));
         string[] demoted = Set(steps.Where(static step => step.Demotes).Select(static step => step.From));
         string[] promotedAfter = Set(promoted.Except(demoted, same)
             .Concat(steps.Where(static step => step.Promotes).Select(static step => step.To)).Intersect(after, same));

@@ -31,13 +31,10 @@ internal static class StatusCommand
 
     private static async ValueTask<StatusReport> AskAsync(QuorumConnectionOptions options, AnswerLimit limit)
     {
-        long start = Stopwatch.GetTimestamp();
         await using PacemakerQuestion question = new(options, limit.Token);
         StatusReport report = await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit);
         long answered = Stopwatch.GetTimestamp();
-        ClusterView view = report.Details.View;
-        PacemakerAnswer pacemaker = await FencingReasons.AddAsync(
-            await question.EndAsync(view), view, PacemakerText.IsFencingNews, (start, options.ConnectTimeout), limit.Token);
+        PacemakerAnswer pacemaker = await question.EndAsync(report.Details.View, PacemakerText.IsFencingNews);
         return (StatusReport.IsOld(answered)
             ? await StatusQuestion.AskAsync(options, wantsMembers: true, Details, limit)
             : report).With(pacemaker);

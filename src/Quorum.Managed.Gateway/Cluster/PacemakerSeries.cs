@@ -18,44 +18,9 @@ internal sealed class PacemakerSeries
     private static readonly string[] TimeFormats = ["ddd MMM d HH:mm:ss yyyy", "ddd MMM d HH:mm:ss yyyy zzz"];
 
     private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();
-    private readonly MetricFactory _factory;
-    private readonly Gauge _nodes;
-    private readonly Gauge _attributes;
-    private readonly Gauge _resources;
-    private readonly Gauge _failCounts;
-    private readonly Gauge _thresholds;
-    private readonly Gauge _constraints;
 
     // The node whose attributes or history the reader is in.
     private string _node = "";
-
-    public PacemakerSeries()
-    {
-        _factory = Prometheus.Metrics.WithCustomRegistry(_registry);
-        _nodes = Gauge("nodes", "The status of each node; 1 means the node is in that status.", "node", "type", "status");
-        _attributes = Gauge("node_attributes", "The attributes of each node, in the labels.", "node", "name", "value");
-        _resources = Gauge(
-            "resources",
-            "The status of each resource; 1 means the resource is in that status.",
-            "node",
-            "resource",
-            "role",
-            "managed",
-            "status",
-            "agent",
-            "group",
-            "clone");
-        _failCounts = Gauge("fail_count", "How often a resource has failed on a node.", "node", "resource");
-        _thresholds = Gauge(
-            "migration_threshold", "After how many failures a resource leaves a node.", "node", "resource");
-        _constraints = Gauge(
-            "location_constraints",
-            "How much a resource wants to run on a node: the score of a location constraint.",
-            "constraint",
-            "node",
-            "resource",
-            "role");
-    }
 
     // When and by whom the configuration was changed last. Null if crm_mon has not told.
     public string? LastChange { get; private set; }
@@ -85,13 +50,16 @@ internal sealed class PacemakerSeries
                 _node = Text(reader, "name");
                 break;
             case ("node_attributes", "attribute"):
-                _attributes.WithLabels(_node, Text(reader, "name"), Text(reader, "value")).Set(1);
+                Gauge("node_attributes", "The attributes of each node, in the labels.", "node", "name", "value")
+                    .WithLabels(_node, Text(reader, "name"), Text(reader, "value")).Set(1);
                 break;
             case ("node_history", "resource_history"):
                 string id = Text(reader, "id");
                 double count = Score(reader.GetAttribute("fail-count"));
-                _failCounts.WithLabels(_node, id).Set(count >= Infinity ? double.PositiveInfinity : count);
-                _thresholds.WithLabels(_node, id).Set(Score(reader.GetAttribute("migration-threshold")));
+                Gauge("fail_count", "How often a resource has failed on a node.", "node", "resource")
+                    .WithLabels(_node, id).Set(count >= Infinity ? double.PositiveInfinity : count);
+                Gauge("migration_threshold", "After how many failures a resource leaves a node.", "node", "resource")
+                    .WithLabels(_node, id).Set(Score(reader.GetAttribute("migration-threshold")));
                 break;
             default:
                 break;
@@ -108,9 +76,11 @@ internal sealed class PacemakerSeries
             Add(resource);
         }
 
+        const string help = "How much a resource wants to run on a node: the score of a location constraint.";
+        Gauge scores = Gauge("location_constraints", help, "constraint", "node", "resource", "role");
         foreach (LocationConstraint each in constraints)
         {
-            _constraints.WithLabels(each.Id, each.Node, each.Resource, each.Role).Set(each.Score);
+            scores.WithLabels(each.Id, each.Node, each.Resource, each.Role).Set(each.Score);
         }
     }
 
@@ -151,24 +121,29 @@ internal sealed class PacemakerSeries
     {
         string name = Text(reader, "name");
         string type = Text(reader, "type");
+        const string help = "The status of each node; 1 means the node is in that status.";
+        Gauge nodes = Gauge("nodes", help, "node", "type", "status");
         foreach (string state in NodeStates)
         {
-            _nodes.WithLabels(name, type, state).Set(Is(reader, state) ? 1 : 0);
+            nodes.WithLabels(name, type, state).Set(Is(reader, state) ? 1 : 0);
         }
 
-        _nodes.WithLabels(name, type, "dc").Set(Is(reader, "is_dc") ? 1 : 0);
+        nodes.WithLabels(name, type, "dc").Set(Is(reader, "is_dc") ? 1 : 0);
     }
 
     // Stopped instances of a clone have the same labels. A status is then 1 if it holds for any of them.
     private void Add(PacemakerResource resource)
     {
+        const string help = "The status of each resource; 1 means the resource is in that status.";
+        Gauge all =
+            Gauge("resources", help, "node", "resource", "role", "managed", "status", "agent", "group", "clone");
         string role = resource.Role.ToLowerInvariant();
         string managed = resource.IsManaged ? "true" : "false";
         foreach (string node in resource.Nodes.DefaultIfEmpty(""))
         {
             foreach (string state in PacemakerResource.AllStates)
             {
-                Gauge.Child series = _resources.WithLabels(
+                Gauge.Child series = all.WithLabels(
                     node, resource.Id, role, managed, state, resource.Agent, resource.GroupId, resource.CloneId);
                 series.Set(resource.States.Contains(state, StringComparer.Ordinal) ? 1 : series.Value);
             }
@@ -176,5 +151,5 @@ internal sealed class PacemakerSeries
     }
 
     private Gauge Gauge(string name, string help, params string[] labels) =>
-        _factory.CreateGauge("ha_cluster_pacemaker_" + name, help, labels);
+        Prometheus.Metrics.WithCustomRegistry(_registry).CreateGauge("ha_cluster_pacemaker_" + name, help, labels);
 }

@@ -66,6 +66,6 @@ internal static class CrmMon
     public static async Task<bool> QueryAsync(
         string[] arguments, Action<XmlReader> visit, TimeSpan patience, CancellationToken cancellationToken) =>
         (await PacemakerTool.AskAsync(
-            ["cibadmin", "--query", .. arguments], PacemakerTool.Visit(visit), patience, cancellationToken)
+            ["cibadmin", "--query", .. arguments], xml => PacemakerTool.Visit(xml, visit), patience, cancellationToken)
             .ConfigureAwait(false)).Answer is not null;
 }

@@ -34,12 +34,12 @@ internal sealed class CrmMonReader
     {
         CrmMonReader reader = new(xml);
         string section = "";
-        _ = PacemakerTool.Visit(_ =>
+        PacemakerTool.Visit(xml, _ =>
         {
             section = xml.Depth == 1 ? xml.Name : section;
             also?.Invoke(section, xml);
             reader.ReadElement(section);
-        })(xml);
+        });
 
         // The codes are CRM_EX_INSUFFICIENT_PRIV and CRM_EX_DISCONNECT.
         return reader._code switch

@@ -17,11 +17,6 @@ internal sealed record NodeFencings(Fencing? Last, IReadOnlyList<Fencing> Failed
             .. history.OrderByDescending(static one => one.Fencing.At)
                 .ThenByDescending(static one => one is { Status: "success", Fencing.At: not null }),
         ];
-        if (events.Length == 0)
-        {
-            return None;
-        }
-
         int last = Array.FindIndex(events, static one => one.Status is "success");
         return new NodeFencings(
             last < 0 ? null : events[last].Fencing with { FailedTries = FailedFrom(last + 1).Length },

@@ -40,7 +40,8 @@ internal sealed record PacemakerNode(NodeId Id, string Name)
     public DateTimeOffset? FencedAt => Fencings.Last?.At;
 
     // Whether it is a working part of the cluster, and no administrator has taken it out.
-    public bool IsInService => IsOnline && !IsStandby && !IsInMaintenance && !IsUnclean && !IsPending && !IsShuttingDown;
+    public bool IsInService =>
+        IsOnline && !IsStandby && !IsInMaintenance && !IsUnclean && !IsPending && !IsShuttingDown;
 
     // Whether Pacemaker starts services of other nodes on it.
     public bool TakesServices => IsInService && BadHealth is null;

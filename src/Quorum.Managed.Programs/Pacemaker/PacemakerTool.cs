@@ -73,8 +73,8 @@ internal static partial class PacemakerTool
         }
     }
 
-    // Makes a reader for AskAsync out of a method that looks at the attributes of each element.
-    public static Func<XmlReader, object> Visit(Action<XmlReader> visit) => xml =>
+    // Lets visit read the attributes of each element. The result is for AskAsync, to which null means no answer.
+    public static XmlReader Visit(XmlReader xml, Action<XmlReader> visit)
     {
         while (xml.Read())
         {
@@ -85,7 +85,7 @@ internal static partial class PacemakerTool
         }
 
         return xml;
-    };
+    }
 
     // Null if the stream has no XML, or ends in the middle of it.
     public static T? Parse<T>(Stream output, Func<XmlReader, T?> read)

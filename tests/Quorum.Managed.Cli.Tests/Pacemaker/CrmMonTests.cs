@@ -31,8 +31,7 @@ public sealed class CrmMonTests
         Assert.That(await RunAsync(program, Wait.Bound), Is.Null);
 
     private static async Task<PacemakerView?> RunAsync(string program, TimeSpan patience) =>
-        (await PacemakerTool.AskAsync([program], static xml => CrmMonReader.Read(xml), patience, CancellationToken.None))
-        .Answer?.View;
+        (await PacemakerTool.AskAsync([program], static xml => CrmMonReader.Read(xml), patience, default)).Answer?.View;
 
     private static async Task<PacemakerView?> AskAsync(string script)
     {

@@ -68,7 +68,8 @@ public sealed class PacemakerCommandTests
         cluster.Program("cibadmin", cibadmin);
         CommandResult result = await cluster.RunAsync("check --without 3");
         Assert.That(result.ExitCode, Is.EqualTo(code), result.Error);
-        Assert.That(result.Output.Contains($"node1 (health is {colour})", StringComparison.Ordinal), Is.EqualTo(code == 1));
+        Assert.That(
+            result.Output, code == 1 ? Does.Contain($"node1 (health is {colour})") : Does.Not.Contain("health"));
     }
 
     [Test]

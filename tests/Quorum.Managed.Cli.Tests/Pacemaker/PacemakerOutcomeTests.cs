@@ -19,7 +19,7 @@ public sealed class PacemakerOutcomeTests
     [TestCase("TooOld", "000022")]
     [TestCase("Silent", "000222")]
     [TestCase("OtherCluster", "000222")]
-    public async Task Where_Pacemaker_is_in_use_each_command_says_why_its_answer_is_missing(string outcome, string codes)
+    public async Task Each_command_says_why_the_answer_of_a_used_Pacemaker_is_missing(string outcome, string codes)
     {
         await using RecordedCluster cluster = new(script: FakeCrmMon.Outcomes[outcome].Script);
         cluster.HidesTools = outcome is "NotInstalled";
@@ -30,7 +30,8 @@ public sealed class PacemakerOutcomeTests
             string said = result.Output + result.Error;
             Assert.That(result.ExitCode, Is.EqualTo(code - '0'), $"{command}: {said}");
             Assert.That(
-                FakeCrmMon.Outcomes.Where(one => one.Value.Words is { } words && said.Contains(words, StringComparison.Ordinal))
+                FakeCrmMon.Outcomes
+                    .Where(one => one.Value.Words is { } words && said.Contains(words, StringComparison.Ordinal))
                     .Select(static one => one.Key),
                 Is.EqualTo(outcome is "Answered" ? [] : (string[])[outcome]),
                 $"{command}: {said}");
@@ -74,7 +75,8 @@ public sealed class PacemakerOutcomeTests
         cluster.HidesTools = outcome is "NotInstalled";
         string started = Path.Combine(cluster.Folder, "started");
         await using NodeProcess exec = CommandProcess.StartUnder(
-            cluster.Surroundings, "exec", "--pacemaker", "--endpoint", cluster.Corosync.Endpoint, "--", "touch", started);
+            cluster.Surroundings,
+            ["exec", "--pacemaker", "--endpoint", cluster.Corosync.Endpoint, "--", "touch", started]);
         words ??= FakeCrmMon.Outcomes[outcome].Words!;
         await Wait.UntilAsync(() => exec.Error.Contains(words, StringComparison.Ordinal), words);
         if (code is not null)

@@ -195,8 +195,8 @@ public sealed class PacemakerViewTests
         Assert.That(IsOf(new ClusterView()), Is.False);
         ClusterView renamed = Cluster((1, "node1"), (2, "other"));
         Assert.That(IsOf(renamed), Is.False);
-        Assert.That(
-            IsOf(renamed with { Nodes = [renamed.Nodes[0], renamed.Nodes[1] with { State = ClusterNodeState.Absent }] }));
+        ClusterNode absent = renamed.Nodes[1] with { State = ClusterNodeState.Absent };
+        Assert.That(IsOf(renamed with { Nodes = [renamed.Nodes[0], absent] }));
 
         static bool IsOf(ClusterView view) => RecordedCluster.Answered(Parse(Healthy)!).For(view).View is not null;
     }

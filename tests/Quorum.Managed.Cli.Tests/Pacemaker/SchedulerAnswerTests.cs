@@ -54,7 +54,8 @@ public sealed class SchedulerAnswerTests
     [TestCase(Stops + "<actions><rsc_action action='teleport' resource='fs' node='node2'/></actions>" + Ok)]
     [TestCase(Stops + "<actions><rsc_action action='stop' resource='fs'/></actions>" + Ok)]
     [TestCase(Stops + "<actions><rsc_action action='stop' node='node2'/></actions>" + Ok)]
-    public void Answer_that_lacks_a_part_is_no_forecast(string answer) => Assert.That(Forecast(Cluster, answer), Is.Null);
+    public void Answer_that_lacks_a_part_is_no_forecast(string answer) =>
+        Assert.That(Forecast(Cluster, answer), Is.Null);
 
     // Answers of crm_mon and crm_simulate about saved configurations.
     [TestCase("bundle", "db-bundle runs on node2, node3")]
@@ -121,7 +122,7 @@ public sealed class SchedulerAnswerTests
     {
         ServicePlan plan = new(["node1"]);
         using XmlReader reader = XmlReader.Create(new StringReader($"<pacemaker-result>{answer}</pacemaker-result>"));
-        _ = PacemakerTool.Visit(plan.Read)(reader);
+        PacemakerTool.Visit(reader, plan.Read);
         return plan.MovesOf(view)?.Select(static move => $"{(move.IsStranded ? "! " : "")}{move.Service} {move.Text}");
     }
 }
