@@ -38,7 +38,7 @@ public sealed class FakeCrmMon
             ["Refused"] = (Status(4), "root and the group haclient may ask"),
             ["TooOld"] = (TooOld, "Pacemaker 2.0.3 and later can"),
             ["Silent"] = ("exit 1", "Pacemaker does not answer on this node"),
-            ["OtherCluster"] = ($"echo '{Answer()}' | sed 's/name=\"node/name=\"host/'", "has other nodes than this"),
+            ["OtherCluster"] = ($"echo '{Answer()}' | sed 's/name=\"node/name=\"host/'", "nodes are not those that"),
         };
 
     /// <summary>The start of a command line that runs a program as on a machine without Pacemaker's tools.</summary>

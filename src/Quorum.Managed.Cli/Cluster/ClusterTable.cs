@@ -239,10 +239,13 @@ internal sealed class ClusterTableCommand(
             {
                 await using PacemakerQuestion? question = AskPacemaker(limit.Token);
                 ClusterView view = await reader.ReadAsync(limit.Token);
+                if (view.Parts.All(static part => part.IsMissing) && CauseOf(view) is { } error)
+                {
+                    throw error;
+                }
+
                 _pacemaker = question is null ? _pacemaker : await question.EndAsync(view, static _ => true);
-                return view.Parts.All(static part => part.IsMissing) && CauseOf(view) is { } error
-                    ? throw error
-                    : tableOf(view, _pacemaker);
+                return tableOf(view, _pacemaker);
             },
             cancellationToken);
 }

@@ -83,8 +83,7 @@ internal static class LeadersCommand
         await using PacemakerQuestion question = new(options, cancellationToken);
         ClusterView view = await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken);
         PacemakerAnswer answer = await question.EndAsync(view);
-        return view.Nodes.Count == 0 ? (null, "corosync did not report its nodes")
-            : answer.View is not { } pacemaker ? (null, answer.IsInUse ? answer.Note : null)
+        return answer.View is not { } pacemaker ? (null, answer.IsInUse ? answer.Note : null)
             : await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
                 is { } chosen ? (chosen, null)
             : (null, pacemaker.IsStarting ? "Pacemaker is starting" : "Pacemaker did not list its resources");

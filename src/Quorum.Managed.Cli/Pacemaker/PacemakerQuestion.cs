@@ -21,16 +21,11 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
         _answer = CrmMon.AskAsync(CrmMon.PatienceWithin(options.ConnectTimeout), _end.Token);
     }
 
-    // view: corosync's, to tell whether the answer is about the same cluster. Without it the command has already
-    // failed. Never throws: if the time limit ends first, the answer about quorum stands without Pacemaker.
+    // view: corosync's, to tell whether the answer is about the same cluster. Never throws: if the time limit ends
+    // first, the answer about quorum stands without Pacemaker.
     // needsReason: the nodes for which the command shows why they were fenced.
     public async Task<PacemakerAnswer> EndAsync(ClusterView view, Func<PacemakerNode, bool>? needsReason = null)
     {
-        if (view.Nodes.Count == 0)
-        {
-            return PacemakerAnswer.None;
-        }
-
         await ((Task)_answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         PacemakerAnswer answer =
             _answer.IsCompletedSuccessfully ? (await _answer).For(view) : new(PacemakerOutcome.Silent);

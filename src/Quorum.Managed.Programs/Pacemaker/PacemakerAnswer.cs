@@ -44,7 +44,7 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
             "the program crm_mon on this machine cannot answer in XML. Pacemaker 2.0.3 and later can",
         PacemakerOutcome.Silent => "Pacemaker does not answer on this node. 'crm_mon -1' shows why",
         PacemakerOutcome.OtherCluster =>
-            "the Pacemaker on this machine has other nodes than this corosync. Compare 'crm_mon -1' and 'quorum nodes'",
+            "Pacemaker's nodes are not those that corosync has reported. Compare 'crm_mon -1' and 'quorum nodes'",
         PacemakerOutcome.Answered => null,
     };
 
