@@ -68,6 +68,9 @@ internal static class Lane
     /// <summary>Also runs with the program on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 
+    /// <summary>Runs in CI with Pacemaker 3 too.</summary>
+    public const string Forecasts = nameof(Forecasts);
+
     /// <summary><c>--all</c> also runs it with Pacemaker 3.</summary>
     public const string Pacemaker3 = nameof(Pacemaker3);
 

@@ -51,7 +51,7 @@ else
         Interop/StaticBinary Cli Interop Architecture/NativeAot Interop/{Gateways,Libquorum,Commands} Testing
         Architecture/Site {Cli,Gateway}/Dotnet@dotnet Ipc Gateway
     )
-    [[ $mode == full ]] || order+=(Interop/Sockets@socket)
+    [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker Interop/Sockets@socket)
     add_other_projects $solution
     [[ $mode != all ]] || order+=(
         Interop/{Leases,Patient,Votes}@{trixie,bullseye,sid} Interop/Leaders@{trixie,sid}

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Cli.Tests;
 
 /// <summary>Each command with each result of a question to Pacemaker. The gateway's part is in its own tests.</summary>
 [UnsupportedOSPlatform("windows")]
+[Category(Lane.Slow)]
 public sealed class PacemakerOutcomeTests
 {
     private static readonly string[] Commands =
