@@ -197,7 +197,6 @@ def configure(base: str, case: Case) -> None:
 
     add("resources", case.resources)
     add("constraints", case.constraints)
-    add("crm_config", pairs("cluster_property_set", case.options))
     for node, pair in map(str.split, case.attributes):
         add(f"nodes/node[@uname='{node}']", pairs("utilization" if "cpu" in pair else "instance_attributes", pair))
     for number, element in enumerate(root.findall("*//*")):
@@ -205,6 +204,9 @@ def configure(base: str, case: Case) -> None:
             element.attrib.setdefault("id", f"e{number}")
     must("exec", "1", "cibadmin", "--replace", "--scope", "configuration", "--xml-pipe",
          text=ET.tostring(root, encoding="unicode"))
+    # The controllers of Pacemaker 2.1.5 do not notice options that come with a replaced configuration.
+    for option, value in (word.split("=") for word in case.options.split()):
+        must("exec", "1", "crm_attribute", "--name", option, "--update", value)
 
 
 def actions() -> list[list[str]]:
@@ -222,7 +224,8 @@ def places() -> Places:
 
 
 def disagreements(forecast: list[dict], before: Places, after: Places, done: list[list[str]]) -> Iterator[str]:
-    told = {one["name"]: one for one in forecast}
+    # The connection to the remote node has Pacemaker's own agent, which writes nothing into the file.
+    told = {one["name"]: one for one in forecast if one["name"] != "node4"}
     for name in sorted(told.keys() | after.keys()):
         old, new = before.get(name, {}), after.get(name, {})
         promoted = [node for node in sorted(new) if new[node]]
@@ -256,7 +259,7 @@ def play(base: str, name: str, case: Case) -> list[str]:
     plain, strict = cluster(*ask), cluster(*ask, "--services", "--json")
     print(f"== {name}: {plain.returncode}, with --services {strict.returncode}\n{plain.stdout}{plain.stderr}", end="")
     if number == "4":
-        must("exec", "4", "bash", "-c", "kill $(pidof pacemaker-remoted)")
+        must("exec", "1", "crm_resource", "--resource", "node4", "--meta", "-p", "target-role", "-v", "Stopped")
     else:
         must("stop", number)
     settle(case.leaves, is_online=False)

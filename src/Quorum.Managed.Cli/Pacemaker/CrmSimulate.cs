@@ -6,10 +6,6 @@ namespace Quorum.Managed.Cli;
 // Asks Pacemaker's scheduler what it would do, by the tool crm_simulate. That changes nothing in the cluster.
 internal static class CrmSimulate
 {
-    // What Pacemaker puts into the state of a node that was told to stop.
-    private const string Shutdown = "<transient_attributes id='quorum-{0}'><instance_attributes id='quorum-{0}-a'>"
-        + "<nvpair id='quorum-{0}-b' name='shutdown' value='1'/></instance_attributes></transient_attributes>";
-
     // Whether a forecast takes much longer than crm_mon: from some 100 resources on, as pcs writes them.
     public static bool IsSlow =>
         new FileInfo("/var/lib/pacemaker/cib/cib.xml") is { Exists: true, Length: > 128 * 1024 };
@@ -18,7 +14,7 @@ internal static class CrmSimulate
     // null. False without a complete answer. Throws OperationCanceledException only.
     public static async Task<bool> RunAsync(
         string? input,
-        IReadOnlyList<string> stopping,
+        string[] stopping,
         Action<XmlReader> visit,
         TimeSpan patience,
         CancellationToken cancellationToken)
@@ -53,10 +49,9 @@ internal static class CrmSimulate
 
     // Saves the cluster's state as if these nodes had been told to stop. The option --node-down cannot do that: it
     // ignores remote nodes and shutdown-lock, and since Pacemaker 2.1.8 its XML has no actions.
-    private static string Copy(XmlReader xml, string file, IReadOnlyList<string> stopping)
+    private static string Copy(XmlReader xml, string file, string[] stopping)
     {
         using XmlWriter copy = XmlWriter.Create(File.Create(file), new() { CloseOutput = true });
-        int count = 0;
         while (xml.Read())
         {
             if (xml.NodeType == XmlNodeType.Element)
@@ -65,7 +60,11 @@ internal static class CrmSimulate
                 copy.WriteAttributes(xml, defattr: false);
                 if (xml.Name is "node_state" && stopping.Contains(xml.GetAttribute("uname"), StringComparer.Ordinal))
                 {
-                    copy.WriteRaw(Shutdown.Replace("{0}", $"{count++}", StringComparison.Ordinal));
+                    // What Pacemaker puts into the state of such a node. shutdown-lock-limit counts from this time.
+                    string id = $"quorum-{Array.IndexOf(stopping, xml.GetAttribute("uname"))}";
+                    copy.WriteRaw($"<transient_attributes id='{id}'><instance_attributes id='{id}a'><nvpair id='{id}b' "
+                        + $"name='shutdown' value='{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}'/>"
+                        + "</instance_attributes></transient_attributes>");
                 }
             }
 

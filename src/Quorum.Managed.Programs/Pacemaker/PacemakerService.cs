@@ -26,18 +26,17 @@ internal sealed record PacemakerService(string Name, IReadOnlyList<PacemakerReso
     // failures: by the names of the resources.
     public static IEnumerable<PacemakerService> Of(
         IEnumerable<PacemakerResource> resources, ILookup<string, ServiceFailure> failures) =>
-        from resource in resources
-        group resource by resource.Replica?.Bundle ?? NameOf(resource.Id) into same
-        select new PacemakerService(same.Key, same.First().Replica is null
-            ? [.. same]
-            : [.. same.GroupBy(static one => one.Replica!).Select(InstanceOf)])
-        {
-            Failures =
-            [
-                .. same.Select(static one => NameOf(one.Id)).Distinct(StringComparer.Ordinal)
-                    .SelectMany(name => failures[name]).OrderByDescending(static failure => failure.At),
-            ],
-        };
+        resources.GroupBy(static one => one.Replica?.Bundle ?? NameOf(one.Id), StringComparer.Ordinal).Select(same =>
+            new PacemakerService(same.Key, same.First().Replica is null
+                ? [.. same]
+                : [.. same.GroupBy(static one => one.Replica!).Select(InstanceOf)])
+            {
+                Failures =
+                [
+                    .. same.Select(static one => NameOf(one.Id)).Distinct(StringComparer.Ordinal)
+                        .SelectMany(name => failures[name]).OrderByDescending(static failure => failure.At),
+                ],
+            });
 
     // A replica has a container, and can have an address, a connection and a resource inside. It counts as that
     // resource, or else as the container, and it runs on the container's node.

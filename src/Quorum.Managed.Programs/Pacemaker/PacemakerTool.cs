@@ -56,10 +56,10 @@ internal static partial class PacemakerTool
             int pid = Start(program, command, environment, output, errors);
             try
             {
-                Task<string> complaints = ReadStartAsync(errors, limit.Token);
-                T? answer = await OnOwnThreadAsync(() => Parse(output, read)).WaitAsync(limit.Token)
-                    .ConfigureAwait(false);
-                return (answer, await complaints.ConfigureAwait(false));
+                // A thread of its own, because the reader blocks it until the tool has written its answer.
+                Task<T?> answer = OnOwnThreadAsync(() => Parse(output, read));
+                string complaints = await ReadStartAsync(errors, limit.Token).ConfigureAwait(false);
+                return (await answer.WaitAsync(limit.Token).ConfigureAwait(false), complaints);
             }
             finally
             {
