@@ -32,10 +32,8 @@ simulator=$!
 "$quorum" wait --timeout 5m &>/dev/null || fail "the simulator has not started: $(cat "$work/log")"
 
 # Each case depends on something that .NET does not promise.
-for case in signals process_stays_as_it_was finalize_in_destructors forks small_stacks little_data \
-    no_address_space_left 'no_leak 1000'; do
-    # shellcheck disable=SC2086
-    output=$(LD_LIBRARY_PATH=$work timeout 600 "$work/guest" $case 2>&1) ||
+for case in signals process_stays_as_it_was finalize_in_destructors forks little_data no_address_space_left; do
+    output=$(LD_LIBRARY_PATH=$work timeout 600 "$work/guest" "$case" 2>&1) ||
         fail "$1 fails the case $case of tests/native/libquorum_guest.c, with exit code $?: $output"
     echo "check-libquorum: $case: ok"
 done

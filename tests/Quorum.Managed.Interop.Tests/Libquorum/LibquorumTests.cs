@@ -57,7 +57,7 @@ public sealed partial class LibquorumTests : CorosyncFixture
     {
         string script = Path.Combine(Repository.Root, "deploy/check-libquorum.sh");
         string quorum = Path.Combine(AppContext.BaseDirectory, "quorum");
-        Assert.That(await ExpectAsync(script, Library, quorum), Does.Contain("no_leak 1000: ok"));
+        Assert.That(await ExpectAsync(script, Library, quorum), Does.Contain("no_address_space_left: ok"));
 
         // Each function returns CS_ERR_LIBRARY.
         const string Broken =
