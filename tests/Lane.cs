@@ -68,7 +68,7 @@ internal static class Lane
     /// <summary>Also runs with the program on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 
-    /// <summary>Runs in CI with Pacemaker 3 too.</summary>
+    /// <summary>Forecasts beside what Pacemaker then does. CI runs them with Pacemaker 3 too.</summary>
     public const string Forecasts = nameof(Forecasts);
 
     /// <summary><c>--all</c> also runs it with Pacemaker 3.</summary>

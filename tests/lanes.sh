@@ -3,7 +3,7 @@
 declare mode order
 
 # Tests on clusters mostly wait.
-readonly AT_ONCE=8
+readonly AT_ONCE=10
 # Most processes end before it would pay to compile their methods a second time. Measured: a seventh less processor
 # time.
 export DOTNET_TieredPGO=0

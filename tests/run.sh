@@ -45,13 +45,14 @@ elif (($#)); then
     add_other_projects $solution
 else
     # The programs are compiled beside lanes that mostly wait. Then the long lanes begin, and short ones fill the end.
-    order=(
-        Interop/{Leases,Leaders,Votes} make_command
-        Interop/{Patient,Scenarios} Architecture make_gateway
+    order=(Interop/{Leases,Leaders,Votes} make_command Interop/{Patient,Forecasts})
+    [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker)
+    order+=(
+        Interop/Scenarios Architecture make_gateway
         Interop/StaticBinary Cli Interop Architecture/NativeAot Interop/{Gateways,Libquorum,Commands} Testing
         Architecture/Site {Cli,Gateway}/Dotnet@dotnet Ipc Gateway
     )
-    [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker Interop/Sockets@socket)
+    [[ $mode == full ]] || order+=(Interop/Sockets@socket)
     add_other_projects $solution
     [[ $mode != all ]] || order+=(
         Interop/{Leases,Patient,Votes}@{trixie,bullseye,sid} Interop/Leaders@{trixie,sid}

@@ -109,7 +109,7 @@ public sealed partial class ServicesCliTests : CorosyncFixture
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Knet);
         await using NodeProcess follow =
-            cluster.Node(1).Start(QuorumCli.Command("map", "runtime.members.3.status", "--follow"));
+            cluster.Node(1).Start(QuorumCli.Command("map", "runtime.members.3.status", "--follow", "--timeout", "1m"));
         await Expect("runtime.members.3.status (str) = joined");
         await cluster.StopAsync(3);
         await Expect("modify> runtime.members.3.status (str) = left");
@@ -127,7 +127,7 @@ public sealed partial class ServicesCliTests : CorosyncFixture
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
         await using NodeProcess follow =
-            cluster.Node(1).Start(QuorumCli.Command("map", "totem.version", "--follow", "--json"));
+            cluster.Node(1).Start(QuorumCli.Command("map", "totem.version", "--follow", "--json", "--timeout", "1m"));
         await follow.ReadUntilAsync(line => line.Contains("totem.version", StringComparison.Ordinal), Patience);
         await cluster.StopAsync(1);
         CommandResult result = await follow.WaitAsync(Patience);

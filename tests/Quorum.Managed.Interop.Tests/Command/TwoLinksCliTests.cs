@@ -25,7 +25,7 @@ public sealed partial class TwoLinksCliTests : CorosyncFixture
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(TwoLinks);
         CorosyncNode node = cluster.Node(1);
         await using NodeProcess watch = QuorumCli.StartWatch(node);
-        await using NodeProcess links = node.Start(QuorumCli.Command("links", "--follow", "--json"));
+        await using NodeProcess links = node.Start(QuorumCli.Command("links", "--follow", "--json", "--timeout", "1m"));
         await SeeAsync(watch, """{"1":"node1","2":"node2","3":"node3"}""");
         await SeeAsync(links, "\"node\":3,\"name\":\"node3\",\"link\":1,\"enabled\":true,\"connected\":true");
         await AssertSameAsync(node, members: 3, down: []);

@@ -7,7 +7,7 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// tests/pacemaker/forecasts.py. QUORUM_LONG=1 takes all of its configurations.
 /// </summary>
 [Category("Corosync")]
-[Category(Lane.Patient), Category(Lane.Forecasts)]
+[Category(Lane.Forecasts)]
 [NotWith(Surroundings.OtherReleases, "The forecast depends on the release of Pacemaker, not on that of corosync.")]
 public sealed class PacemakerForecastTests
 {
@@ -16,7 +16,7 @@ public sealed class PacemakerForecastTests
     {
         PacemakerCluster.Require();
         await using PacemakerCluster cluster = await PacemakerCluster.StartAsync(3);
-        string form = Environment.GetEnvironmentVariable("QUORUM_LONG") is { Length: > 0 } ? "all" : "short";
+        string form = Rounds.IsLong ? "all" : "short";
         await using NodeProcess script = NodeProcess.Start(
             [Path.Combine(Repository.Root, "tests/pacemaker/forecasts.py"), form, QuorumCli.Program],
             cluster.Variables,
