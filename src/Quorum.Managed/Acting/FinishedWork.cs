@@ -7,29 +7,36 @@ namespace Quorum.Managed;
 [SuppressMessage("Design", "CA1001", Justification = "Users keep the tokens. A source without a timer owns nothing.")]
 internal sealed class FinishedWork
 {
-    // Some callers run a short step many times a second, for months, so only the tokens of the last steps are kept. An
-    // older token is cancelled when it is dropped, because it could not hear of a loss afterwards.
+    // Some callers run a short step many times a second, for months. So beyond this number, new work gets the oldest
+    // token. That token must not be dropped, or it would miss the loss. Nor may it be cancelled, because its callbacks
+    // can be emergency stops.
     public const int Most = 1000;
 
     private readonly Lock _lock = new();
     private readonly Queue<CancellationTokenSource> _tokens = new();
     private bool _isOver;
 
-    public void Keep(CancellationTokenSource token, Action<Exception>? unobservedError)
+    // The token for new work. Give it back with Keep, or cancel it.
+    public CancellationTokenSource Take()
     {
-        CancellationTokenSource dropped;
         lock (_lock)
         {
-            _tokens.Enqueue(token);
-            if (!_isOver && _tokens.Count <= Most)
+            return _tokens.Count < Most ? new() : _tokens.Dequeue();
+        }
+    }
+
+    public void Keep(CancellationTokenSource token, Action<Exception>? unobservedError)
+    {
+        lock (_lock)
+        {
+            if (!_isOver)
             {
+                _tokens.Enqueue(token);
                 return;
             }
-
-            dropped = _tokens.Dequeue();
         }
 
-        LossSignal.Close(dropped, unobservedError);
+        LossSignal.Close(token, unobservedError);
     }
 
     // Quorum is lost. The callbacks run on the thread pool, because each of them may block.

@@ -130,7 +130,8 @@ public sealed class MonitorRunTests : MonitorFixture
             }).WaitAsync(Bound);
         }
 
-        Assert.That(tokens.TakeLast(FinishedWork.Most).Count(static token => token.IsCancellationRequested), Is.Zero);
+        Assert.That(tokens.Distinct().Count(), Is.EqualTo(FinishedWork.Most), "memory does not grow");
+        Assert.That(tokens.Count(static token => token.IsCancellationRequested), Is.Zero, "no emergency stop fires");
         Daemon.Say(false, Ring, All);
         await WaitAsync(snapshot => snapshot.State == QuorumState.Inquorate);
         Assert.That(tokens.Count(static token => !token.IsCancellationRequested), Is.Zero);
