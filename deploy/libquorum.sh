@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a libquorum.so.5 for programs in C, Rust, Go or Python, compiled ahead from this project's C#.
+# Builds a libquorum.so.5 for programs in C, Rust, Go or Python, compiled with Native AOT from this project's C#.
 # The file needs only glibc, at least as new as this machine's. docs/from-libquorum.md says how to use it.
 #
 #   deploy/libquorum.sh [DIRECTORY [PLATFORM]]    default: artifacts/libquorum, this platform

@@ -95,7 +95,7 @@ build() { # SOURCE TARGET PROJECT..
         folder=$programs/$platform
         for project; do
             case $project in
-            *.Cli) # Its package for a platform holds the static file.
+            *.Cli) # Its package for a platform holds the static binary.
                 mkdir -p "$folder"
                 unzip -p "$target/$project.$platform.$version.nupkg" "tools/*/quorum" >"$folder/quorum"
                 ;;

@@ -5,7 +5,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Architecture.Tests;
 
-/// <summary>What is compiled ahead and trimmed: a program that holds all of the libraries, and the tool.</summary>
+/// <summary>Native AOT and trimming: a program that holds all of the libraries, and the tool.</summary>
 [NonParallelizable]
 [Category(Lane.NativeAot)]
 public sealed class AheadOfTimeTests
