@@ -97,6 +97,35 @@ public sealed class ServicesTests(IpcConnectionType transport, bool isNewer)
     }
 
     [Test]
+    public async Task Cmap_continues_a_list_after_the_last_key_while_keys_come_and_go()
+    {
+        await using CmapConnection cmap = await CmapConnection.ConnectAsync(With<CorosyncConnectionOptions>());
+        Array.ForEach(["own.b", "own.d", "own.e", "owner"], key => _simulator.SetKey(key, CmapValue.Of(1u)));
+        List<string> seen = [];
+        foreach (CmapKey key in cmap.ListKeys("own."))
+        {
+            seen.Add(key.Name);
+            Array.ForEach(["own.b", "own.d"], key => _simulator.SetKey(key, null));
+            Array.ForEach(["own.a", "own.c"], key => _simulator.SetKey(key, CmapValue.Of(1u)));
+        }
+
+        Assert.That(seen, Is.EqualTo((string[])["own.b", "own.c", "own.e"]));
+        Assert.That(cmap.ListKeys("zzz"), Is.Empty);
+    }
+
+    [Test]
+    public async Task Cmap_has_the_daemons_present_value_again_when_a_set_key_is_removed()
+    {
+        const string Key = "runtime.members.3.status";
+        await using CmapConnection cmap = await CmapConnection.ConnectAsync(With<CorosyncConnectionOptions>());
+        _simulator.SetKey(Key, CmapValue.Of("mine"));
+        Cluster.Leave(3);
+        Assert.That(await cmap.GetAsync(Key), Is.EqualTo(CmapValue.Of("mine")));
+        _simulator.SetKey(Key, null);
+        Assert.That(await cmap.GetAsync(Key), Is.EqualTo(CmapValue.Of("left")));
+    }
+
+    [Test]
     public async Task Cfg_tells_links_that_are_cut_and_nodes_that_are_lost()
     {
         await using CfgConnection cfg = await CfgConnection.ConnectAsync(With<CfgConnectionOptions>());

@@ -8,24 +8,18 @@ namespace Quorum.Managed.Testing;
 internal sealed class CmapService(NodeState node, SimulatedCluster cluster, QuorumSimulatorOptions options)
     : Service(
         WireLimits.CmapServiceName,
-        static (service, connection) => new CmapSession((CmapService)service, connection))
+        static (service, connection) => ((CmapService)service).NewSession(connection))
 {
     // The keys that a test has added to the configuration map.
-    private readonly Dictionary<string, CmapValue> _extra = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _extra = new(StringComparer.Ordinal);
+
+    // The configuration map, and its keys in the order in which they are listed.
+    private readonly Dictionary<string, CmapValue> _values = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
 
     public StatisticsMap Statistics { get; } = new(node, cluster, options);
 
-    private SortedDictionary<string, CmapValue> Configuration
-    {
-        get => field ??= BuildConfiguration();
-        set;
-    }
-
-    public override void OnStarted()
-    {
-        Statistics.OnStarted();
-        Configuration = BuildConfiguration();
-    }
+    public override void OnStarted() => Statistics.OnStarted();
 
     public override void OnRunning(bool isHung)
     {
@@ -37,48 +31,86 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
 
     public override void OnMembership(NodeId[] joined, NodeId[] left) => Statistics.OnMembership();
 
+    // The configuration is kept up to date only while there are clients. Otherwise each new ring would take a time that
+    // grows with the square of the cluster.
     public override void OnQuorum()
     {
-        SortedDictionary<string, CmapValue> before = Configuration;
-        SortedDictionary<string, CmapValue> now = BuildConfiguration();
-        Configuration = now;
-        foreach (string key in new SortedSet<string>(before.Keys.Concat(now.Keys), StringComparer.Ordinal))
+        if (Sessions.Length > 0)
         {
-            CmapValue old = before.GetValueOrDefault(key);
-            CmapValue present = now.GetValueOrDefault(key);
-            if (old != present)
-            {
-                CmapChanges change = old.Type == CmapValueType.None ? CmapChanges.Added
-                    : present.Type == CmapValueType.None ? CmapChanges.Deleted
-                    : CmapChanges.Modified;
-                NotifyTrackers(CmapMap.Configuration, new CmapChangedEvent(0, key, change, present, old));
-            }
+            Update();
         }
     }
 
-    // Null removes a key that this method has set.
+    // Null removes a key that this method has set. If that key has hidden one of the daemon's, the daemon's is back.
     public void Set(string key, CmapValue? value)
     {
-        _ = _extra.Remove(key);
-        if (value is { } present)
-        {
-            _extra.Add(key, present);
-        }
-
-        OnQuorum();
+        _ = value is null ? _extra.Remove(key) : _extra.Add(key);
+        Change(key, value ?? ConfigurationMap.Of(node, cluster, options).FirstOrDefault(own => own.Key == key).Value);
     }
 
-    public SortedDictionary<string, CmapValue> MapOf(CmapMap map) =>
-        map == CmapMap.Statistics ? Sorted(Statistics.Keys) : Configuration;
+    // The value has no type if the key does not exist.
+    public CmapValue Find(CmapMap map, string key) =>
+        map == CmapMap.Statistics ? Statistics.Find(key) : _values.GetValueOrDefault(key);
 
-    private static SortedDictionary<string, CmapValue> Sorted(IEnumerable<(string Key, CmapValue Value)> keys) =>
-        new(keys.ToDictionary(), StringComparer.Ordinal);
+    // Keys of the configuration can be added and removed meanwhile. The next key is always the first one after the last
+    // key that was returned.
+    public IEnumerable<string> List(CmapMap map, string prefix)
+    {
+        SortedSet<string> keys = map == CmapMap.Statistics ? new(Statistics.Names, StringComparer.Ordinal) : _keys;
+        for (string? key = FirstFrom(prefix);
+            key?.StartsWith(prefix, StringComparison.Ordinal) == true;
+            key = FirstFrom(key + '\0'))
+        {
+            yield return key;
+        }
 
-    private SortedDictionary<string, CmapValue> BuildConfiguration() => Sorted(
-    [
-        .. ConfigurationMap.Of(node, cluster, options).Where(pair => !_extra.ContainsKey(pair.Key)),
-        .. _extra.Select(static pair => (pair.Key, pair.Value)),
-    ]);
+        string? FirstFrom(string key) =>
+            string.CompareOrdinal(key, keys.Max) > 0 ? null : keys.GetViewBetween(key, keys.Max).Min;
+    }
+
+    private CmapSession NewSession(SimulatorConnection connection)
+    {
+        if (Sessions.Length == 0)
+        {
+            Update();
+        }
+
+        return new CmapSession(this, connection);
+    }
+
+    private void Update()
+    {
+        Dictionary<string, CmapValue> now = ConfigurationMap.Of(node, cluster, options).ToDictionary();
+        foreach (string key in _values.Keys.Union(now.Keys)
+            .Where(key => !_extra.Contains(key) && _values.GetValueOrDefault(key) != now.GetValueOrDefault(key))
+            .Order(StringComparer.Ordinal))
+        {
+            Change(key, now.GetValueOrDefault(key));
+        }
+    }
+
+    private void Change(string key, CmapValue value)
+    {
+        CmapValue old = _values.GetValueOrDefault(key);
+        if (old == value)
+        {
+            return;
+        }
+
+        CmapChanges change = CmapChanges.Deleted;
+        if (value.Type == CmapValueType.None)
+        {
+            _values.Remove(key);
+            _keys.Remove(key);
+        }
+        else
+        {
+            _values[key] = value;
+            change = _keys.Add(key) ? CmapChanges.Added : CmapChanges.Modified;
+        }
+
+        NotifyTrackers(CmapMap.Configuration, new CmapChangedEvent(0, key, change, value, old));
+    }
 
     private void NotifyTrackers(CmapMap map, CmapChangedEvent change) =>
         ForEach<CmapSession>(session => session.NotifyTrackers(map, change));
@@ -94,8 +126,7 @@ internal sealed class CmapSession(CmapService service, SimulatorConnection conne
     // The most iterators and trackers of one client. A client that asks for more probably forgets to end them.
     private const int MostHandles = 4096;
 
-    // An iterator's last key is the one that was returned last.
-    private readonly Dictionary<ulong, (string Prefix, string LastKey)> _iterators = [];
+    private readonly Dictionary<ulong, IEnumerator<string>> _iterators = [];
     private readonly Dictionary<ulong, ReceivedCmapTrackAdd> _trackers = [];
     private CmapMap _map = CmapMap.Configuration;
     private ulong _lastHandle;
@@ -103,8 +134,10 @@ internal sealed class CmapSession(CmapService service, SimulatorConnection conne
     public override MessageWriter Answer(int requestId, ReadOnlySpan<byte> request) => requestId switch
     {
         _ when requestId == ReceivedCmapGet.Id => Get(ReceivedCmapGet.Read(request)),
-        _ when requestId == CmapIterInitRequest.Id =>
-            Register(requestId, _iterators, (CmapIterInitRequest.Read(request).Prefix, "")).WriteTo,
+        _ when requestId == CmapIterInitRequest.Id => Register(
+            requestId,
+            _iterators,
+            service.List(_map, CmapIterInitRequest.Read(request).Prefix).GetEnumerator()).WriteTo,
         _ when requestId == CmapIterNextRequest.Id => Next(CmapIterNextRequest.Read(request).Handle).WriteTo,
         _ when requestId == CmapIterFinalizeRequest.Id => new StatusResponse(
             requestId,
@@ -159,7 +192,8 @@ internal sealed class CmapSession(CmapService service, SimulatorConnection conne
     // differently. With room 0 it returns the type and the length.
     private MessageWriter Get(ReceivedCmapGet request)
     {
-        if (!service.MapOf(_map).TryGetValue(request.Key, out CmapValue value))
+        CmapValue value = service.Find(_map, request.Key);
+        if (value.Type == CmapValueType.None)
         {
             return static answer => new CmapGetResponse(CorosyncError.NotExist).WriteTo(answer, room: 0);
         }
@@ -186,23 +220,18 @@ internal sealed class CmapSession(CmapService service, SimulatorConnection conne
         return new CmapHandleResponse(responseId, CorosyncError.Ok, handle);
     }
 
-    // Keys can be added and removed meanwhile. The next key is always the first one after the last key that was
-    // returned.
     private CmapIterNextResponse Next(ulong handle)
     {
-        if (!_iterators.TryGetValue(handle, out (string Prefix, string LastKey) iterator))
+        if (!_iterators.TryGetValue(handle, out IEnumerator<string>? keys))
         {
             return new CmapIterNextResponse(CorosyncError.BadHandle);
         }
 
-        foreach ((string key, CmapValue value) in service.MapOf(_map))
+        while (keys.MoveNext())
         {
-            if (string.CompareOrdinal(key, iterator.LastKey) > 0
-                && key.StartsWith(iterator.Prefix, StringComparison.Ordinal))
+            if (service.Find(_map, keys.Current) is { Type: not CmapValueType.None } value)
             {
-                _iterators[handle] = (iterator.Prefix, key);
-                return new CmapIterNextResponse(
-                    CorosyncError.Ok, new CmapKey(key, value.Type, (ulong)value.ToBytes().Length));
+                return new(CorosyncError.Ok, new CmapKey(keys.Current, value.Type, (ulong)value.ToBytes().Length));
             }
         }
 

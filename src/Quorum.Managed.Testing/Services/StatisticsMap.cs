@@ -24,7 +24,10 @@ internal sealed class StatisticsMap(NodeState node, SimulatedCluster cluster, Qu
     // again.
     private ulong _rings;
 
-    public IEnumerable<(string Key, CmapValue Value)> Keys =>
+    public IEnumerable<string> Names =>
+        OwnKeys.Concat(cluster.Nodes.SelectMany(KeysOfLinks)).Select(static pair => pair.Key);
+
+    private IEnumerable<(string Key, CmapValue Value)> OwnKeys =>
     [
         ("stats.srp.orf_token_rx", CmapValue.Of(_tokens.Count)),
         // The real daemon refreshes it every 1.5 s.
@@ -33,10 +36,15 @@ internal sealed class StatisticsMap(NodeState node, SimulatedCluster cluster, Qu
         ("stats.srp.commit_entered", CmapValue.Of(_rings)),
         ("stats.srp.operational_entered", CmapValue.Of(_rings)),
         .. _standstills.SelectMany(KeysOfStandstill),
-        .. cluster.Nodes.SelectMany(id => KeysOfLinks(cluster.Find(id.Value))),
     ];
 
     public static uint MtuOf(NodeState node, NodeState other) => node == other ? OwnMtu : Mtu;
+
+    // The value has no type if the key does not exist. Builds the keys of one node's links at most.
+    public CmapValue Find(string key) =>
+        (key.Split('.') is [_, "knet", ['n', 'o', 'd', 'e', .. string number], ..] && uint.TryParse(number, out uint id)
+            ? cluster.Nodes.Where(other => other.Value == id).SelectMany(KeysOfLinks)
+            : OwnKeys).FirstOrDefault(pair => pair.Key == key).Value;
 
     // A daemon's first ring has only the daemon itself.
     public void OnStarted()
@@ -123,8 +131,9 @@ internal sealed class StatisticsMap(NodeState node, SimulatedCluster cluster, Qu
         ($"stats.schedmiss.{i}.timestamp", CmapValue.Of(standstill.Timestamp)),
     ];
 
-    private IEnumerable<(string Key, CmapValue Value)> KeysOfLinks(NodeState other)
+    private IEnumerable<(string Key, CmapValue Value)> KeysOfLinks(NodeId id)
     {
+        NodeState other = cluster.Find(id.Value);
         for (int link = 0; link < other.Addresses.Count; link++)
         {
             string prefix = $"stats.knet.node{other.Id}.link{link}.";
