@@ -121,7 +121,7 @@ internal sealed record StatusDetails
     private static async ValueTask<StallRecord?> ReadStallAsync(
         DaemonRecords records, CancellationToken cancellationToken)
     {
-        TimeSpan? token = (await records.ReadConfigurationAsync(cancellationToken)).Timing?.Token;
+        TimeSpan? token = (await records.ReadConfigurationAsync(onlyTiming: true, cancellationToken)).Timing?.Token;
         StallRecord? stall = await records.ReadStallAsync(cancellationToken);
         return stall?.Length <= token ? null : stall;
     }

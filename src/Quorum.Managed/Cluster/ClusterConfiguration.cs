@@ -24,20 +24,16 @@ internal sealed record ClusterConfiguration(
 
     private const string NodePrefix = NodeListPrefix + "node.";
 
+    // onlyVotes: leaves out the nodes' names and addresses, each of which takes a request.
     public static async ValueTask<ClusterConfiguration> ReadAsync(
-        CmapConnection connection, CancellationToken cancellationToken)
+        CmapConnection connection, CancellationToken cancellationToken, bool onlyVotes = false)
     {
         SortedDictionary<int, ConfiguredNode> byPosition = [];
         CmapValue? local = null;
         int keys = 0;
         await foreach ((string key, CmapValue value) in
-            connection.ListAsync(NodeListPrefix, cancellationToken).ConfigureAwait(false))
+            connection.ListOnlyAsync(NodeListPrefix, IsWanted, cancellationToken).ConfigureAwait(false))
         {
-            if (++keys > MostKeys)
-            {
-                throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys);
-            }
-
             if (string.Equals(key, "nodelist.local_node_pos", StringComparison.Ordinal))
             {
                 local = value;
@@ -63,6 +59,10 @@ internal sealed record ClusterConfiguration(
                 : null,
             nodes,
             await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken).ConfigureAwait(false));
+
+        bool IsWanted(string key) => ++keys > MostKeys
+            ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
+            : !onlyVotes || (Position(key, out string field) is not null && field is "nodeid" or "quorum_votes");
     }
 
     public static async ValueTask<ClusterConfiguration> ReadWithSettingsAsync(

@@ -29,7 +29,7 @@ internal interface IMonitorConnection : IAsyncDisposable
 
     ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken);
 
-    ValueTask<DaemonConfiguration> ReadConfigurationAsync(CancellationToken cancellationToken);
+    ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken cancellationToken);
 
     // Closes the connection to the statistics and the configuration: nothing more is wanted of them for now.
     void EndReading();
@@ -88,7 +88,7 @@ internal sealed class MonitorConnection : IMonitorConnection
 
             // A cmap service that hangs may cost a part of the time only in which the daemon must answer.
             TimeSpan share = options.MaxStaleness / 4;
-            DaemonRecords records = new(options.Connection, share > ShortestRead ? share : ShortestRead);
+            DaemonRecords records = new(limited, share > ShortestRead ? share : ShortestRead);
             return new MonitorConnection(
                 connection,
                 options.Identity!,
@@ -125,33 +125,17 @@ internal sealed class MonitorConnection : IMonitorConnection
     public ValueTask WaitForNotificationAsync(CancellationToken cancellationToken) =>
         _connection.WaitForEventAsync(cancellationToken);
 
-    public async ValueTask TrackStartAsync(CancellationToken cancellationToken)
-    {
-        using RequestMeasure measure = new(_monitor, "trackstart");
-        try
+    public async ValueTask TrackStartAsync(CancellationToken cancellationToken) => _ = await MeasureAsync(
+        "trackstart",
+        static async (connection, token) =>
         {
-            await _connection.TrackStartAsync(TrackFlags.Changes, cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            measure.Fail(e);
-            throw;
-        }
-    }
+            await connection.TrackStartAsync(TrackFlags.Changes, token).ConfigureAwait(false);
+            return true;
+        },
+        cancellationToken).ConfigureAwait(false);
 
-    public async ValueTask<bool> GetQuorateAsync(CancellationToken cancellationToken)
-    {
-        using RequestMeasure measure = new(_monitor, "getquorate");
-        try
-        {
-            return await _connection.GetQuorateAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            measure.Fail(e);
-            throw;
-        }
-    }
+    public ValueTask<bool> GetQuorateAsync(CancellationToken cancellationToken) =>
+        MeasureAsync("getquorate", static (connection, token) => connection.GetQuorateAsync(token), cancellationToken);
 
     public async ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken)
     {
@@ -171,8 +155,8 @@ internal sealed class MonitorConnection : IMonitorConnection
     public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
         _records.ReadTokenAsync(cancellationToken);
 
-    public ValueTask<DaemonConfiguration> ReadConfigurationAsync(CancellationToken cancellationToken) =>
-        _records.ReadConfigurationAsync(cancellationToken);
+    public ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken end) =>
+        _records.ReadConfigurationAsync(onlyTiming, end);
 
     public void EndReading() => _records.Dispose();
 
@@ -180,5 +164,27 @@ internal sealed class MonitorConnection : IMonitorConnection
     {
         _records.Dispose();
         return _connection.DisposeAsync();
+    }
+
+    private async ValueTask<bool> MeasureAsync(
+        string operation, Func<QuorumConnection, CancellationToken, ValueTask<bool>> request, CancellationToken token)
+    {
+        long start = Stopwatch.GetTimestamp();
+        Activity? activity = QuorumTelemetry.StartRequest(_monitor, operation);
+        Exception? error = null;
+        try
+        {
+            return await request(_connection, token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            QuorumTelemetry.Fail(activity, error = e);
+            throw;
+        }
+        finally
+        {
+            QuorumTelemetry.RecordRequest(_monitor, operation, Stopwatch.GetElapsedTime(start), error);
+            QuorumTelemetry.Stop(activity);
+        }
     }
 }

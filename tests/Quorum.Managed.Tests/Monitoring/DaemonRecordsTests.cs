@@ -32,8 +32,54 @@ public sealed class DaemonRecordsTests
         Assert.That(records.IsUnanswered, Is.False);
     }
 
+    [Test]
+    public async Task A_connection_that_takes_long_is_not_begun_again()
+    {
+        int attempts = 0;
+        TaskCompletionSource<CmapConnection> connected = new();
+        using DaemonRecords records = new(new(), TimeSpan.FromMilliseconds(1), (_, _, _) =>
+        {
+            attempts++;
+            return new(connected.Task);
+        });
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.That(
+                async () => await records.ReadStallAsync(CancellationToken.None),
+                Throws.InstanceOf<QuorumException>().With.Property("Errno").EqualTo(Errno.ETIMEDOUT));
+        }
+
+        connected.SetException(Failure(Errno.EACCES));
+        Assert.That(await records.ReadStallAsync(CancellationToken.None), Is.Null);
+        Assert.That(attempts, Is.EqualTo(1));
+    }
+
+    // To reach the limit, the readings would have to take minutes.
+    [TestCase(Errno.ENOSPC)]
+    [TestCase(Errno.EACCES)]
+    public async Task Attempts_that_fail_get_pauses_and_the_result_stays(int errno)
+    {
+        int attempts = 0;
+        using DaemonRecords records = new(new(), Wait.Bound, (_, _, _) =>
+        {
+            attempts++;
+            throw Failure(errno);
+        });
+        for (int i = 0; i < 200; i++)
+        {
+            Task reading = records.ReadStallAsync(CancellationToken.None).AsTask();
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.That(reading.Exception?.InnerException is QuorumConnectException, Is.EqualTo(errno == Errno.ENOSPC));
+        }
+
+        Assert.That(attempts, Is.InRange(1, 100));
+    }
+
+    private static QuorumConnectException Failure(int errno) =>
+        new(Errno.ToCorosyncError(errno), errno, IpcStage.Connect, "No.");
+
     private static DaemonRecords RecordsBehind(int errno) => new(
         new CorosyncConnectionOptions(),
         Wait.Bound,
-        (_, _, _) => throw new QuorumConnectException(Errno.ToCorosyncError(errno), errno, IpcStage.Connect, "No."));
+        (_, _, _) => throw Failure(errno));
 }

@@ -9,40 +9,34 @@ public sealed class MonitorReconnectTests
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     [Test]
-    public void Connections_that_end_are_disposed_reported_and_replaced_after_the_pause()
+    public async Task Connections_that_end_are_disposed_reported_and_replaced_after_the_pause()
     {
         HurryingClock time = new();
         using CancellationTokenSource stop = new();
         Client client = new(stop) { Connections = 3 };
-        Assert.That(
-            async () => await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound),
-            Throws.InstanceOf<OperationCanceledException>());
+        await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound);
         string[] once = ["connect", "use", "dispose", "ended", "paused 0"];
         Assert.That(client.Story, Is.EqualTo(once.Concat(once).Concat(once[..4])));
     }
 
     [Test]
-    public void A_pause_that_took_longer_than_planned_is_reported_with_its_overrun()
+    public async Task A_pause_that_took_longer_than_planned_is_reported_with_its_overrun()
     {
         HurryingClock time = new(overrun: TimeSpan.FromSeconds(4));
         using CancellationTokenSource stop = new();
         Client client = new(stop) { Connections = 2 };
-        Assert.That(
-            async () => await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound),
-            Throws.InstanceOf<OperationCanceledException>());
+        await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound);
         Assert.That(client.Story, Does.Contain("paused 4"));
     }
 
     [Test]
-    public void A_loop_that_is_cancelled_already_does_not_connect()
+    public async Task A_loop_that_is_cancelled_already_does_not_connect()
     {
         HurryingClock time = new();
         using CancellationTokenSource stop = new();
         stop.Cancel();
         Client client = new(stop);
-        Assert.That(
-            async () => await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound),
-            Throws.InstanceOf<OperationCanceledException>());
+        await ReconnectLoop.RunAsync(client, time, stop.Token).WaitAsync(Bound);
         Assert.That(client.Story, Is.Empty);
     }
 

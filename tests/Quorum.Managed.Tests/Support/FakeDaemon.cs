@@ -37,6 +37,11 @@ internal sealed class FakeDaemon
     // The votes of corosync.conf, one for each of three nodes unless they are others.
     public Dictionary<NodeId, ulong> Votes { get; set; } = new() { [new(1)] = 1, [new(2)] = 1, [new(3)] = 1 };
 
+    // A reading of the votes takes until this completes.
+    public Task VotesListed { get; set; } = Task.CompletedTask;
+
+    public int VoteReadings { get; private set; }
+
     public int Connects { get; private set; }
 
     public int Answers { get; private set; }
@@ -198,10 +203,19 @@ internal sealed class FakeDaemon
 
         public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) => new(daemon.Token);
 
-        public ValueTask<DaemonConfiguration> ReadConfigurationAsync(CancellationToken cancellationToken) => new(
-            new DaemonConfiguration(
+        public async ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken end)
+        {
+            if (onlyTiming)
+            {
+                return new(daemon.Timing, null, onlyTiming);
+            }
+
+            daemon.VoteReadings++;
+            await daemon.VotesListed.WaitAsync(end);
+            return new(
                 daemon.Timing,
-                new ConfiguredVotes(daemon.Votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false)));
+                new ConfiguredVotes(daemon.Votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false));
+        }
 
         public void EndReading()
         {

@@ -64,14 +64,18 @@ internal sealed class CmapReader(CmapConnection connection)
         }
     }
 
-    // Leaves out keys that were deleted after they were listed.
+    // Leaves out keys that were deleted after they were listed, and those that are not wanted.
     public async IAsyncEnumerable<KeyValuePair<string, CmapValue>> ListAsync(
-        string prefix, bool isBlocking, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string prefix, bool isBlocking, Predicate<string>? isWanted, [EnumeratorCancellation] CancellationToken token)
     {
-        CallMode mode = new(isBlocking, cancellationToken);
-        await foreach (CmapKey key in ListKeysAsync(prefix, isBlocking, cancellationToken)
-            .ConfigureAwait(false))
+        CallMode mode = new(isBlocking, token);
+        await foreach (CmapKey key in ListKeysAsync(prefix, isBlocking, token).ConfigureAwait(false))
         {
+            if (isWanted?.Invoke(key.Name) == false)
+            {
+                continue;
+            }
+
             if (IsSmall(key))
             {
                 CmapGetNumberResponse answer = await connection

@@ -8,7 +8,7 @@ namespace Quorum.Managed;
 // to time, because the service does not report every change.
 internal abstract class ServiceFollower<TConnection, TNotification>(
     ClusterPartKind kind, QuorumMonitorOptions options, TimeProvider time, Action<ServiceReading> onRead)
-    : IServiceFollower, IReconnectingClient<TConnection>
+    : IReconnectingClient<TConnection>
     where TConnection : IAsyncDisposable
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -25,17 +25,7 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
     // How long to wait after a notification for those that follow it.
     protected abstract TimeSpan Quiet { get; }
 
-    public async Task RunAsync(CancellationToken stop)
-    {
-        try
-        {
-            await ReconnectLoop.RunAsync(this, time, stop).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Nobody wants the readings any more.
-        }
-    }
+    public Task RunAsync(CancellationToken stop) => ReconnectLoop.RunAsync(this, time, stop);
 
     ValueTask<TConnection> IReconnectingClient<TConnection>.ConnectAsync(CancellationToken cancellationToken) =>
         ConnectAsync(cancellationToken);
@@ -141,42 +131,30 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
     }
 }
 
-// Reads a service again and again until it is cancelled.
-internal interface IServiceFollower
-{
-    Task RunAsync(CancellationToken stop);
-}
-
 // What a monitor reads beside quorum, if its options ask for it.
 internal static class ServiceFollowers
 {
-    public static IServiceFollower[] Create(MonitorCore core, QuorumMonitorOptions options)
+    // Runs all followers until they are cancelled, or until one of them fails, which ends the others too.
+    public static async Task RunAsync(MonitorCore core, QuorumMonitorOptions options, CancellationToken stop)
     {
         QuorumMonitorOptions limited = options with
         {
             Connection = options.Connection with { RequestTimeout = options.MaxStaleness },
         };
-        List<IServiceFollower> followers = [];
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        CancellationToken end = either.Token;
+        List<Task> running = [];
         if (options.IncludeVotes)
         {
-            followers.Add(new VotesFollower(limited, core.Time, core.ServiceRead));
+            running.Add(Task.Run(() => new VotesFollower(limited, core.Time, core.ServiceRead).RunAsync(end), default));
         }
 
         if (options.IncludeNames)
         {
-            followers.Add(new NamesFollower(limited, core.Time, core.ServiceRead));
+            running.Add(Task.Run(() => new NamesFollower(limited, core.Time, core.ServiceRead).RunAsync(end), default));
         }
 
-        return [.. followers];
-    }
-
-    // Runs all followers until one of them fails, which ends the others too.
-    public static async Task RunAsync(IServiceFollower[] followers, CancellationToken stop)
-    {
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        CancellationToken token = either.Token;
-        Task[] running = [.. followers.Select(follower => Task.Run(() => follower.RunAsync(token), CancellationToken.None))];
-        if (running.Length > 0)
+        if (running.Count > 0)
         {
             await Task.WhenAny(running).ConfigureAwait(false);
         }
