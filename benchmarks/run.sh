@@ -3,31 +3,39 @@
 # artifacts/benchmarks/RESULTS.md and the figures of each pair. docs/benchmarks.md says what they mean.
 # Needs root, corosync and its libraries (tests/run.sh installs them), and a machine that does nothing else.
 #
-#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   about 15 minutes; --quick: under 3
+#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   under 10 minutes; --quick: half of that
+#   benchmarks/run.sh --page                                      the whole run; renews the tables of docs/benchmarks.md
+#   benchmarks/run.sh build                                       only builds what the whole run needs
 #   benchmarks/run.sh micro [arguments of BenchmarkDotNet]        the micro-benchmarks
 #   benchmarks/run.sh dry                                         everything once, to see that it still works; the
 #                                                                 figures have no meaning
 #
 # DOTNET_BENCHMARKS_NO_BUILD=1 uses the last build. QUORUM_COMMAND names a quorum command to measure instead of the one
-# built here. The start of the statically linked file is measured too where deploy/build.sh has made it.
+# built here. The statically linked command and libquorum.so.5 need clang and lld, and are left out without them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
 if [[ -z ${DOTNET_BENCHMARKS_NO_BUILD-} ]]; then
     # No build servers and nodes may stay behind: they would take processor time during the measurement.
+    export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false RunAnalyzers=false
     for project in benchmarks/Quorum.Managed.Benchmarks src/Quorum.Managed.Cli; do
-        dotnet build "$project" -c Release -v quiet -nodeReuse:false -p:UseSharedCompilation=false
+        dotnet build "$project" -c Release -v quiet
     done
-    # Without its compiler, the measure "libquorum" is skipped.
-    if [[ ${1-} != micro && ($* != *--only* || $* == *libquorum*) ]] && hash clang ld.lld 2>/dev/null; then
-        MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false deploy/libquorum.sh artifacts/libquorum
-        clang -O2 -o artifacts/libquorum-measure benchmarks/libquorum/measure.c -lquorum -pthread
+    if [[ ${1-} != micro ]] && hash clang ld.lld 2>/dev/null; then
+        if [[ $* != *--only* || $* == *libquorum* ]]; then
+            deploy/libquorum.sh artifacts/libquorum
+            clang -O2 -o artifacts/libquorum-measure benchmarks/libquorum/measure.c -lquorum -pthread
+        fi
+        if [[ $* != *--only* || $* == *start-up* || $* == *exec* ]]; then
+            deploy/build.sh artifacts/static
+        fi
     fi
 fi
 
 benchmarks=(dotnet benchmarks/Quorum.Managed.Benchmarks/bin/Release/net10.0/Quorum.Managed.Benchmarks.dll)
 case ${1-} in
+build) ;;
 micro | dry) exec "${benchmarks[@]}" "$@" ;;
 *) exec "${benchmarks[@]}" paired "$@" ;;
 esac

@@ -4,7 +4,7 @@ using Quorum.Managed.Benchmarks.Support;
 
 namespace Quorum.Managed.Benchmarks;
 
-// The parts of a paired run that need their own process, inside a node.
+// The parts of a paired run that need their own process.
 internal static class ChildCommands
 {
     // The command line that starts this program as a child.
@@ -18,7 +18,7 @@ internal static class ChildCommands
         return [.. program, "child", name, .. texts];
     }
 
-    public static int Run(string[] args)
+    public static async Task<int> RunAsync(string[] args)
     {
         switch (args)
         {
@@ -36,6 +36,15 @@ internal static class ChildCommands
                 return 0;
             case ["watch", "managed", var count, var milliseconds]:
                 ManyClients.Monitors(Number(count), TimeSpan.FromMilliseconds(Number(milliseconds)));
+                return 0;
+            case ["follow", var count]:
+                RestartMeasure.Follow(Number(count));
+                return 0;
+            case ["keys", var count]:
+                await SimulatorMeasure.KeysAsync(Number(count));
+                return 0;
+            case ["nodes", var count]:
+                await SimulatorMeasure.NodesAsync(Number(count));
                 return 0;
             default:
                 return 64;

@@ -11,8 +11,9 @@ internal static class Commands
 {
     private const string Usage = """
         micro [arguments of BenchmarkDotNet]    the micro-benchmarks, for example: micro --filter '*RoundTrip*'
-        paired [--quick] [--only TEXT] [--out DIRECTORY]
+        paired [--quick] [--only TEXT] [--out DIRECTORY] [--page]
                                                 native and managed run by run; writes RESULTS.md and results/*.csv
+                                                --page also renews the tables of docs/benchmarks.md
         dry                                     every benchmark and measure once, to see that each still runs;
                                                 the figures mean nothing
         """;
@@ -36,7 +37,7 @@ internal static class Commands
                 ["micro", .. string[] rest] => RunMicro(rest, dry: false),
                 ["paired", .. string[] rest] => await PairedCommand.RunAsync(rest),
                 ["dry"] => await DryAsync(),
-                ["child", .. string[] rest] => ChildCommands.Run(rest),
+                ["child", .. string[] rest] => await ChildCommands.RunAsync(rest),
                 _ => Refuse(),
             };
         }

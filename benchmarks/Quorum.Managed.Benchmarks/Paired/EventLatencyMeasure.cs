@@ -19,7 +19,7 @@ internal static class EventLatencyMeasure
         using NativeConnection native = node.Network.Run(NativeConnection.Connect);
         using ManagedConnection managed = node.Network.Run(ManagedConnection.Connect);
         using Flips flips = new(node);
-        Series p50 = context.Add("event latency, paced, p50", "us", Goal.RatioAtMost(1));
+        Series p50 = context.Add("event latency, paced, p50", "us", Goal.AsFast);
         Series p99 = context.Add("event latency, paced, p99", "us", Goal.None);
         long[] ticks = new long[plan.PacedEvents];
         // The first round is warm-up.

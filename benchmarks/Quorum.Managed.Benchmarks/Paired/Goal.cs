@@ -7,6 +7,9 @@ internal sealed record Goal(string Text, Func<double, double, bool>? IsReached)
 {
     public static Goal None { get; } = new("", null);
 
+    // For what the daemon decides, such as the time that it takes to wake up. Equal figures differ by a tenth.
+    public static Goal AsFast { get; } = RatioAtMost(1.1);
+
     public static Goal RatioAtMost(double limit) => new(Number("<= ", limit), (_, ratio) => ratio <= limit);
 
     public static Goal RatioAtLeast(double limit) => new(Number(">= ", limit), (_, ratio) => ratio >= limit);

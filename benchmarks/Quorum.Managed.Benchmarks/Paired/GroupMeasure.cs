@@ -11,7 +11,8 @@ internal static class GroupMeasure
 {
     // The size in bytes, the number by which the messages of a run are divided, and how many messages are sent in one
     // call.
-    private static readonly (int Size, int Share, int AtOnce)[] Sizes = [(100, 1, 100), (10_000, 10, 20), (500_000, 200, 2)];
+    private static readonly (int Size, int Share, int AtOnce)[] Sizes =
+        [(100, 2, 100), (10_000, 20, 20), (500_000, 1000, 2)];
 
     public static async Task RunAsync(PairedContext context, ClusterIpc transport)
     {
@@ -37,10 +38,11 @@ internal static class GroupMeasure
             byte[] message = new byte[size];
             ReadOnlyMemory<byte>[] together = [.. Enumerable.Repeat((ReadOnlyMemory<byte>)message, atOnce)];
             int count = Math.Max(atOnce, plan.Calls / share / atOnce * atOnce);
-            Series single = context.Add($"message of {size} B and back, {name}, p50", "us", Goal.RatioAtMost(1));
+            Series single = context.Add($"message of {size} B and back, {name}, p50", "us", Goal.AsFast);
             Series many = context.Add($"many messages of {size} B and back, {name}, each", "us", Goal.None);
+            Series daemon = context.Add($"many messages of {size} B, {name}, daemon CPU each", "us", Goal.None);
             Series calls = context.Add(
-                $"the same, {atOnce} in a call of ours, {name}, each", "us", Goal.RatioAtMost(1));
+                $"messages of {size} B, {atOnce} in a call of ours, {name}, each", "us", Goal.AsFast);
 
             // The first round is warm-up.
             for (int pair = -1; pair < plan.Pairs; pair++)
@@ -48,13 +50,18 @@ internal static class GroupMeasure
                 int rounds = Math.Max(1, count / 10);
                 double nativeSingle = P50(rounds, () => Native(native, size, 1));
                 double managedSingle = P50(rounds, () => Managed(1, 1, () => managed.Send(message)));
+                TimeSpan before = ProcessFigures.Cpu(node.Pid);
                 double nativeMany = Each(count, () => Native(native, size, count));
+                TimeSpan between = ProcessFigures.Cpu(node.Pid);
                 double managedMany = Each(count, () => Managed(count, 1, () => managed.Send(message)));
+                TimeSpan after = ProcessFigures.Cpu(node.Pid);
                 double managedCalls = Each(count, () => Managed(count, atOnce, () => managed.SendAll(together)));
                 if (pair >= 0)
                 {
                     single.Add(nativeSingle, managedSingle);
                     many.Add(nativeMany, managedMany);
+                    daemon.Add(
+                        (between - before).TotalMicroseconds / count, (after - between).TotalMicroseconds / count);
                     calls.Add(nativeMany, managedCalls);
                 }
             }

@@ -9,16 +9,25 @@ namespace Quorum.Managed.Benchmarks.Paired;
 // The machine and the versions with which the figures were taken.
 internal sealed partial record Machine(IReadOnlyList<(string Name, string Value)> Facts)
 {
+    // The same facts for the manual.
+    public string Sentence =>
+        $"Measured on {this["date"][..10]} with version {this["version"]} (commit {this["commit"]}). "
+        + $"Processor: {this["processor"]}. Memory: {this["memory"]}. {this["kernel"]}, {this[".NET"]}, "
+        + $"corosync {this["corosync"]}, libqb {this["libqb"]}. A system call takes {this["a system call"]} there.";
+
+    private string this[string name] => Facts.First(fact => fact.Name == name).Value;
+
     public static Machine Read() => new(
     [
         ("date", DateTime.UtcNow.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)),
         ("processor", $"{Processor()}, {Environment.ProcessorCount} for this process"),
         ("memory", Memory()),
         ("kernel", Kernel()),
-        ("a system call (getppid)", SystemCall()),
+        ("a system call", SystemCall()),
         (".NET", RuntimeInformation.FrameworkDescription),
-        ("corosync", First(ProcessFigures.Output("corosync", "-v"))),
+        ("corosync", ProcessFigures.Output("corosync", "-v").Split('\'').ElementAtOrDefault(1) ?? ""),
         ("libqb", Libqb()),
+        ("version", typeof(QuorumConnection).Assembly.GetName().Version!.ToString(3)),
         ("commit", First(ProcessFigures.Output("git", "-C", Repository.Root, "describe", "--always", "--dirty"))),
         ("load at the start", Read("/proc/loadavg").Split(' ')[0]),
     ]);

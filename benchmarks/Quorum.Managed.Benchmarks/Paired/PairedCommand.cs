@@ -20,6 +20,8 @@ internal static class PairedCommand
         ("connect-socket", context => ConnectMeasure.RunAsync(context, ClusterIpc.Socket)),
         ("memory", MemoryMeasure.RunAsync),
         ("monitors", MonitorsMeasure.RunAsync),
+        ("restart", RestartMeasure.RunAsync),
+        ("simulator", SimulatorMeasure.RunAsync),
         ("services-shared-memory", context => ServicesMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("services-socket", context => ServicesMeasure.RunAsync(context, ClusterIpc.Socket)),
         ("groups-shared-memory", context => GroupMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
@@ -37,6 +39,7 @@ internal static class PairedCommand
         Plan plan = Plan.Full;
         string? folder = null;
         string? only = null;
+        bool renewsPage = false;
         for (int i = 0; i < args.Length; i++)
         {
             switch (args[i])
@@ -46,6 +49,9 @@ internal static class PairedCommand
                     break;
                 case "--dry":
                     plan = Plan.Dry;
+                    break;
+                case "--page":
+                    renewsPage = true;
                     break;
                 case "--out" when i + 1 < args.Length:
                     folder = args[++i];
@@ -59,6 +65,12 @@ internal static class PairedCommand
             }
         }
 
+        if (renewsPage && (plan != Plan.Full || only is not null))
+        {
+            await Console.Error.WriteLineAsync("paired: --page needs the whole run, without --quick and --only.");
+            return 64;
+        }
+
         if (only is not null && !Measures.Any(measure => IsChosen(measure.Name, only)))
         {
             string names = string.Join(", ", Measures.Select(static measure => measure.Name));
@@ -69,7 +81,7 @@ internal static class PairedCommand
         if (BenchCluster.WhyNot is { } reason)
         {
             Progress.Say($"skipped: native and managed cannot be compared here: {reason}");
-            return 0;
+            return renewsPage ? 1 : 0;
         }
 
         folder ??= Path.Combine(Repository.Root, "artifacts", "benchmarks");
@@ -80,6 +92,21 @@ internal static class PairedCommand
         await BenchCluster.DisposeAllAsync();
         Report.Write(context, machine, folder, string.Join(' ', ["paired", .. args]));
         Progress.Say($"written: {Path.Combine(folder, Report.FileName)}");
+        if (renewsPage)
+        {
+            string page = Path.Combine(Repository.Root, Page.Location);
+            File.Copy(Path.Combine(folder, Report.PageName), page, overwrite: true);
+            Progress.Say($"written: {page}");
+        }
+
+        // If nothing was skipped, a row without a figure names a series that no longer exists.
+        string[] missing = [.. new Page(context).Missing];
+        if (missing.Length > 0 && (renewsPage || (only is null && context.Skipped.Count == 0)))
+        {
+            Progress.Say($"{Page.Location} has rows that were not measured: {string.Join("; ", missing)}");
+            return 1;
+        }
+
         return failed == 0 ? 0 : 1;
     }
 

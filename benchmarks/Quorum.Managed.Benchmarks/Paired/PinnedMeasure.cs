@@ -11,7 +11,7 @@ internal static class PinnedMeasure
     {
         string name = PairedContext.Name(transport);
         CorosyncNode node = await BenchCluster.GetAsync(transport);
-        Series p50 = context.Add($"both ends on one processor, {name}, p50", "us", Goal.RatioAtMost(1));
+        Series p50 = context.Add($"both ends on one processor, {name}, p50", "us", Goal.AsFast);
         Series p99 = context.Add($"both ends on one processor, {name}, p99", "us", Goal.None);
         string all = Machine.AllowedProcessors();
         string one = all.Split(',', '-')[0];

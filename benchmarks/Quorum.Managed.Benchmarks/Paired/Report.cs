@@ -1,12 +1,14 @@
 using System.Globalization;
 using System.Text;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Paired;
 
-// Writes RESULTS.md, and beside it results/MEASURE.csv with each pair.
+// Writes RESULTS.md, and beside it results/MEASURE.csv with each pair, and the manual's page with the new figures.
 internal static class Report
 {
     public const string FileName = "RESULTS.md";
+    public const string PageName = "benchmarks.md";
 
     public static void Write(PairedContext context, Machine machine, string folder, string arguments)
     {
@@ -18,7 +20,14 @@ internal static class Report
         }
 
         File.WriteAllText(Path.Combine(folder, FileName), Table(context, machine, arguments));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, Page.Location));
+        File.WriteAllText(Path.Combine(folder, PageName), new Page(context).Renew(page, machine));
     }
+
+    // The cells for native, managed and their ratio.
+    public static string Figures(Series series) =>
+        $"{Amount(series.Native, series.Unit)} | {Amount(series.Managed, series.Unit)} | "
+        + Ratio(Statistics.Median(series.Ratios));
 
     private static string Csv(IEnumerable<Series> measure)
     {
@@ -40,9 +49,16 @@ internal static class Report
 
     private static string Table(PairedContext context, Machine machine, string arguments)
     {
-        StringBuilder text = new("# Results\n\n");
-        Line(text, $"Written by `benchmarks/run.sh` ({arguments}); README.md says what each line means.");
-        text.Append("The raw figures are in results/. Native and managed alternate run by run; the columns are\n");
+        StringBuilder text = new("# Results\n\n## The client\n\n");
+        Page page = new(context);
+        Rows(text, Page.First.Select(row => (row.Label, page.Find(row.Title))));
+        text.Append("\n## The other measures\n\n");
+        Rows(
+            text,
+            context.Series.Where(series => Page.First.All(row => row.Title != series.Title))
+                .Select(series => (series.Title, (Series?)series)));
+        Line(text, $"\n## This run\n\nWritten by `benchmarks/run.sh` ({arguments}). {Page.Location} has the method.");
+        text.Append("The raw figures are in results/. Native and managed alternate run by run. The columns are\n");
         text.Append("medians over the pairs, and the ratio is managed by native, taken per pair.\n\n");
         text.Append("| | |\n|---|---|\n");
         foreach ((string name, string value) in machine.Facts)
@@ -50,25 +66,9 @@ internal static class Report
             Line(text, $"| {name} | {value} |");
         }
 
-        Line(text, $"| run | {context.Plan.Name}{(context.Plan == Plan.Dry ? ": the figures mean nothing" : "")} |");
-        text.Append("\n| measure | native | managed | ratio | ratio, least to most | pairs | goal | reached |\n");
-        text.Append("|---|--:|--:|--:|--:|--:|---|---|\n");
-        foreach (Series series in context.Series.Where(series => series.Pairs.Count > 0))
-        {
-            double[] ratios = [.. series.Ratios];
-            string spread = ratios.Length == 0 ? "" : $"{Number(ratios.Min())} to {Number(ratios.Max())}";
-            string reached = series.IsReached switch { true => "yes", false => "**no**", null => "" };
-            string native = double.IsNaN(series.Native) ? "" : $"{Number(series.Native)} {series.Unit}";
-            string managed = $"{Number(series.Managed)} {series.Unit}";
-            string ratio = Number(Statistics.Median(ratios));
-            string[] cells =
-            [
-                series.Title, native, managed, ratio, spread,
-                series.Pairs.Count.ToString(CultureInfo.InvariantCulture), series.Goal.Text, reached,
-            ];
-            Line(text, $"| {string.Join(" | ", cells)} |");
-        }
-
+        Plan plan = context.Plan;
+        Line(text, $"| run | {plan.Name}{(plan == Plan.Dry ? ": the figures mean nothing" : "")} |");
+        Line(text, $"| many | {plan.Monitors:N0} monitors, {plan.Keys:N0} keys, {plan.Nodes} nodes |");
         if (context.Skipped.Count > 0)
         {
             text.Append("\nNot measured:\n\n");
@@ -81,10 +81,41 @@ internal static class Report
         return text.ToString();
     }
 
+    private static void Rows(StringBuilder text, IEnumerable<(string Label, Series? Series)> rows)
+    {
+        text.Append("| measure | native | managed | ratio | ratio, least to most | pairs | goal | reached |\n");
+        text.Append("|---|--:|--:|--:|--:|--:|---|---|\n");
+        foreach ((string label, Series? series) in rows)
+        {
+            if (series is { Pairs.Count: > 0 })
+            {
+                double[] ratios = [.. series.Ratios];
+                string spread = ratios.Length == 0 ? "" : $"{Ratio(ratios.Min())} to {Ratio(ratios.Max())}";
+                string reached = series.IsReached switch { true => "yes", false => "**no**", null => "" };
+                string goal = $"{series.Goal.Text} | {reached}";
+                Line(text, $"| {label} | {Figures(series)} | {spread} | {series.Pairs.Count} | {goal} |");
+            }
+        }
+    }
+
+    // In the largest unit that leaves a digit before the point. A rate has its unit in the row's words.
+    private static string Amount(double value, string unit) => (value, unit) switch
+    {
+        (double.NaN, _) => "",
+        ( >= 1000, "us") => Amount(value / 1000, "ms"),
+        ( >= 1000, "ms") => Amount(value / 1000, "s"),
+        ( >= 1000, "B") => Amount(value / 1000, "KB"),
+        ( >= 1000, "KB") => Amount(value / 1000, "MB"),
+        (_, "" or [.., '/', 's']) => Number(value),
+        _ => $"{Number(value)} {unit}",
+    };
+
+    private static string Ratio(double value) =>
+        double.IsNaN(value) ? "" : value.ToString("0.00", CultureInfo.InvariantCulture);
+
     // Three significant digits. Numbers from a hundred on are written in full.
     private static string Number(double value) => value switch
     {
-        double.NaN => "",
         0 => "0",
         _ when Math.Abs(value) >= 100 => value.ToString("#,0", CultureInfo.InvariantCulture),
         _ when Math.Abs(value) >= 10 => value.ToString("0.0", CultureInfo.InvariantCulture),

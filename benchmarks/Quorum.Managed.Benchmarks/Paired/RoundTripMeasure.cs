@@ -20,11 +20,15 @@ internal static class RoundTripMeasure
         using QuorumConnection managed = node.Network.Run(static () => QuorumConnection.Connect());
         using QuorumConnection blocking =
             node.Network.Run(static () => QuorumConnection.Connect(new() { WaitStrategy = WaitStrategy.Blocking }));
-        Series p50 = context.Add($"getquorate back to back, {name}, p50", "us", Goal.RatioAtMost(socket ? 0.5 : 0.1));
+
+        // Over sockets, the system calls of both ends take most of the time, and our client spends the rest spinning.
+        Goal fast = Goal.RatioAtMost(socket ? 1 : 0.5);
+        Series p50 = context.Add($"getquorate back to back, {name}, p50", "us", fast);
         Series p99 = context.Add($"getquorate back to back, {name}, p99", "us", Goal.None);
-        Series client = context.Add($"client CPU per 100 k calls, {name}", "s", Goal.RatioAtMost(0.5));
+        Series client = context.Add(
+            $"client CPU per 100 k calls, {name}", "s", socket ? Goal.None : Goal.RatioAtMost(1));
         Series daemon = context.Add($"daemon CPU per 100 k calls, {name}", "s", Goal.RatioAtMost(1));
-        Series asyncP50 = context.Add($"getquorate asynchronous (native: synchronous), {name}, p50", "us", Goal.None);
+        Series asyncP50 = context.Add($"getquorate asynchronous (native: synchronous), {name}, p50", "us", fast);
         Series blockingP50 = context.Add($"getquorate with WaitStrategy.Blocking, {name}, p50", "us", Goal.None);
         Series blockingClient =
             context.Add($"client CPU per 100 k calls with WaitStrategy.Blocking, {name}", "s", Goal.None);

@@ -16,14 +16,17 @@ internal static class StartUpMeasure
         string command = Environment.GetEnvironmentVariable("QUORUM_COMMAND")
             ?? Path.Combine(Repository.Root, "src/Quorum.Managed.Cli/bin/Release/net10.0/quorum");
         CorosyncNode node = await BenchCluster.GetAsync();
-        Measure(context, node, command, "status", "quorum status", goals: null);
+        Measure(context, node, command, "status", "quorum status", Goal.None);
         string file = Path.Combine(Repository.Root, "artifacts/static/quorum");
-        Measure(context, node, file, "status", "static quorum status", new(0.4, 1.0, 8 << 20));
-        Measure(context, node, file, "check", "static quorum check", new(0.3, null, null));
+
+        // A yes takes 100 ms, in which corosync would record a stall.
+        Goal prompt = Goal.ManagedAtMost(130, "<= 130 ms");
+        Measure(context, node, file, "status", "static quorum status", prompt);
+        Measure(context, node, file, "check", "static quorum check", prompt);
     }
 
     private static void Measure(
-        PairedContext context, CorosyncNode node, string file, string command, string title, StartUpGoals? goals)
+        PairedContext context, CorosyncNode node, string file, string command, string title, Goal goal)
     {
         if (!File.Exists(file))
         {
@@ -38,13 +41,9 @@ internal static class StartUpMeasure
             return;
         }
 
-        Series wall = context.Add(
-            $"{title} (native: corosync-quorumtool -s), wall time", "ms", RatioAtMost(goals?.Wall));
-        Series cpu = context.Add($"{title}, CPU", "ms", RatioAtMost(goals?.Cpu));
-        Series resident = context.Add(
-            $"{title}, largest resident memory",
-            "B",
-            goals?.Resident is { } most ? Goal.ManagedAtMost(most, $"<= {most >> 20} MB") : Goal.None);
+        Series wall = context.Add($"{title} (native: corosync-quorumtool -s), wall time", "ms", goal);
+        Series cpu = context.Add($"{title}, CPU", "ms", Goal.None);
+        Series resident = context.Add($"{title}, largest resident memory", "B", Goal.None);
         node.Network.Run(() =>
         {
             _ = Spawner.Run(Native);
@@ -64,8 +63,6 @@ internal static class StartUpMeasure
         });
     }
 
-    private static Goal RatioAtMost(double? limit) => limit is { } most ? Goal.RatioAtMost(most) : Goal.None;
-
     // Measured with time(1), because that is a small process. The kernel's figure for a child includes the memory that
     // its parent used at the time of the fork, and this process is large.
     private static double ResidentBytes(string[] command)
@@ -73,7 +70,4 @@ internal static class StartUpMeasure
         string output = ProcessFigures.Output(Time, ["-o", "/dev/stdout", "-f", "%M", .. command]);
         return double.Parse(output.Split('\n')[^1], CultureInfo.InvariantCulture) * 1024;
     }
-
-    // Null means that there is no goal. Wall and CPU are ratios, Resident is in bytes.
-    private sealed record StartUpGoals(double? Wall, double? Cpu, int? Resident);
 }

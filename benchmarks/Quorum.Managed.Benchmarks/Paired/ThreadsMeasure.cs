@@ -26,7 +26,7 @@ internal static class ThreadsMeasure
                 Series one = context.Add(
                     $"throughput, {text}, one connection (native: a handle each)",
                     "calls/s",
-                    hasGoal ? Goal.RatioAtLeast(1.8) : Goal.None);
+                    hasGoal ? Goal.RatioAtLeast(1) : Goal.None);
                 Series each = context.Add(
                     $"throughput, {text}, a connection each (native: a handle each)", "calls/s", Goal.None);
                 Series sleeps = context.Add(

@@ -14,7 +14,7 @@ internal static class WaitMeasure
     public static async Task RunAsync(PairedContext context)
     {
         Series awaited = context.Add("late return, asynchronous, p50", "us", Goal.ManagedAtMost(200, "<= 0.2 ms"));
-        Series awaitedTail = context.Add("late return, asynchronous, p99", "us", Goal.ManagedAtMost(3000, "<= 3 ms"));
+        Series awaitedTail = context.Add("late return, asynchronous, p99", "us", Goal.ManagedAtMost(1000, "<= 1 ms"));
         Series blocked = context.Add("late return, synchronous, p50", "us", Goal.None);
         Series blockedTail = context.Add("late return, synchronous, p99", "us", Goal.None);
         using RawDaemon daemon = new();

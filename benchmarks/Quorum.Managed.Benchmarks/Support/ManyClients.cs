@@ -1,16 +1,19 @@
 using System.Diagnostics;
 using System.Globalization;
-using Quorum.Managed.TestSupport;
+using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Benchmarks.Support;
 
 // A child process with many clients that watch quorum: monitors, or libquorum handles that ask as often as monitors do.
-// It reads commands, one on each line. "go" opens the clients and prints by how many bytes this process grew. "work"
-// lets the clients work for a while and prints the processor time in seconds. The process ends at the end of its input.
+// It reads commands, one on each line. "go" opens the clients, and prints the seconds until all are quorate, and by how
+// many bytes this process grew. "work" lets the clients work for a while and prints the processor time in seconds. The
+// process ends at the end of its input.
 internal static class ManyClients
 {
     // How often a monitor with default options asks.
     private static readonly TimeSpan ProbeInterval = new QuorumMonitorOptions().MaxStaleness / 4;
+
+    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(1);
 
     public static void Native(int count, TimeSpan time) => Run(
         NativeConnection.Connect,
@@ -18,7 +21,8 @@ internal static class ManyClients
         {
             foreach (NativeConnection handle in handles)
             {
-                handle.TrackStart(1);
+                handle.TrackStart((uint)TrackFlags.Changes);
+                _ = handle.GetQuorate();
             }
         },
         Probe,
@@ -26,25 +30,34 @@ internal static class ManyClients
         time);
 
     public static void Monitors(int count, TimeSpan time) => Run(
-        static () =>
-        {
-            QuorumMonitor monitor = new();
-            monitor.Start();
-            return monitor;
-        },
-        static monitors =>
-        {
-            foreach (QuorumMonitor monitor in monitors)
-            {
-                _ = monitor.WaitForQuorumAsync().GetAwaiter().GetResult();
-            }
-        },
+        static () => StartMonitor(),
+        static monitors => WaitForAll(monitors, static now => now.IsQuorate),
         static (_, time) => Thread.Sleep(time),
         count,
         time);
 
+    public static QuorumMonitor StartMonitor(QuorumEndpoint? endpoint = null)
+    {
+        QuorumMonitor monitor = new(endpoint is null ? new() : new() { Connection = new() { Endpoint = endpoint } });
+        monitor.Start();
+        return monitor;
+    }
+
+    // Returns when the condition holds for all monitors at the same time.
+    public static void WaitForAll(QuorumMonitor[] monitors, Func<QuorumSnapshot, bool> condition)
+    {
+        using CancellationTokenSource limit = new(Bound);
+        while (Array.Find(monitors, monitor => !condition(monitor.Current)) is { } late)
+        {
+            _ = late.WatchAsync(limit.Token).FirstAsync(condition).AsTask().GetAwaiter().GetResult();
+        }
+    }
+
+    public static void PrintSecondsSince(long start) =>
+        Console.WriteLine(Stopwatch.GetElapsedTime(start).TotalSeconds.ToString(CultureInfo.InvariantCulture));
+
     private static void Run<T>(
-        Func<T> open, Action<IEnumerable<T>> settle, Action<T[], TimeSpan> work, int count, TimeSpan time)
+        Func<T> open, Action<T[]> settle, Action<T[], TimeSpan> work, int count, TimeSpan time)
         where T : IDisposable
     {
         // The first client is not counted, because it also loads what all later ones share.
@@ -58,12 +71,14 @@ internal static class ManyClients
         {
             if (line == "go")
             {
+                long start = Stopwatch.GetTimestamp();
                 for (int i = 0; i < count; i++)
                 {
                     clients[i] = open();
                 }
 
                 settle(clients);
+                PrintSecondsSince(start);
                 GC.Collect();
                 long grown = ProcessFigures.ResidentBytes(Environment.ProcessId) - before;
                 Console.WriteLine(grown.ToString(CultureInfo.InvariantCulture));
