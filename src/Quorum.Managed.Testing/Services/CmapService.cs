@@ -45,7 +45,7 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
     public void Set(string key, CmapValue? value)
     {
         _ = value is null ? _extra.Remove(key) : _extra.Add(key);
-        Change(key, value ?? ConfigurationMap.Of(node, cluster, options).FirstOrDefault(own => own.Key == key).Value);
+        Change(key, value ?? ConfigurationMap.Of(node, cluster, options).ValueOf(key));
     }
 
     // The value has no type if the key does not exist.
@@ -81,7 +81,7 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
     private void Update()
     {
         Dictionary<string, CmapValue> now = ConfigurationMap.Of(node, cluster, options).ToDictionary();
-        foreach (string key in _values.Keys.Union(now.Keys)
+        foreach (string key in _values.Keys.Union(now.Keys, StringComparer.Ordinal)
             .Where(key => !_extra.Contains(key) && _values.GetValueOrDefault(key) != now.GetValueOrDefault(key))
             .Order(StringComparer.Ordinal))
         {

@@ -39,6 +39,9 @@ internal static class ConfigurationMap
         return keys.Where(static pair => pair.Value is not null).Select(static pair => (pair.Key, pair.Value!.Value));
     }
 
+    public static CmapValue ValueOf(this IEnumerable<(string Key, CmapValue Value)> keys, string key) =>
+        keys.FirstOrDefault(pair => string.Equals(pair.Key, key, StringComparison.Ordinal)).Value;
+
     public static CmapValue Flag(bool value) => CmapValue.FromBytes(CmapValueType.U8, [value ? (byte)1 : (byte)0]);
 
     private static CmapValue Short(ushort value) =>

@@ -44,7 +44,7 @@ internal sealed class StatisticsMap(NodeState node, SimulatedCluster cluster, Qu
     public CmapValue Find(string key) =>
         (key.Split('.') is [_, "knet", ['n', 'o', 'd', 'e', .. string number], ..] && uint.TryParse(number, out uint id)
             ? cluster.Nodes.Where(other => other.Value == id).SelectMany(KeysOfLinks)
-            : OwnKeys).FirstOrDefault(pair => pair.Key == key).Value;
+            : OwnKeys).ValueOf(key);
 
     // A daemon's first ring has only the daemon itself.
     public void OnStarted()
