@@ -41,6 +41,10 @@ public sealed class MonitorTests : MonitorFixture
     {
         await MakeQuorateAsync();
         CancellationToken lost = Monitor.QuorumLost;
+
+        // A loop that has not set its timer yet would see the new time, and ask at once.
+        TimeSpan interval = Options.EffectiveProbeInterval;
+        await Wait.UntilAsync(() => Time.IsArmed(interval, interval), "the timer of the monitor's next question");
         Time.Jump(TimeSpan.FromSeconds(3));
         Assert.That(Monitor.Current.State, Is.EqualTo(QuorumState.Unknown));
         Assert.That(Monitor.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.Stale));
