@@ -45,6 +45,9 @@ public sealed record IpcConnectionOptions
     // Whether connecting tries again while the daemon starts or its backlog is full. If not, it fails with EAGAIN.
     internal bool WaitsForStart { get; init; } = true;
 
+    // Whether the user cannot choose MaxMessageSize for this service. An error then does not recommend a smaller one.
+    internal bool HasFixedSize { get; init; }
+
     // Whether parent and child of fork(2) may take turns with the events. It costs a system call for each event.
     internal bool SharesEvents { get; init; }
 

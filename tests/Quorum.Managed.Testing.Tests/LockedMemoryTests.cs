@@ -5,7 +5,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
-/// <summary>Cluster daemons commonly lock their memory with mlockall(2), and so the files of their connections.</summary>
+/// <summary>Cluster daemons commonly lock their memory, which includes the files of their connections.</summary>
 [NonParallelizable]
 public sealed class LockedMemoryTests
 {

@@ -131,7 +131,7 @@ internal static class ConnectErrors
         };
     }
 
-    public static IpcException Refused(IpcAddress address, int errno)
+    public static IpcException Refused(IpcAddress address, int errno, bool hasFixedSize = false)
     {
         (string problem, string? remedy) = errno switch
         {
@@ -144,7 +144,8 @@ internal static class ConnectErrors
             Errno.ENOSPC or Errno.ENOMEM => (
                 "has no room for another connection's files in its /dev/shm.",
                 "Enlarge it where the daemon runs (mount -o remount,size=; docker run --shm-size if corosync itself is "
-                    + $"in a container), or ask for smaller rings ({IpcOptionNames.MaxMessageSize})."),
+                    + "in a container)"
+                    + (hasFixedSize ? "." : $", or ask for smaller rings ({IpcOptionNames.MaxMessageSize}).")),
             Errno.ENOENT or Errno.ENOTDIR => (
                 "has no /dev/shm, where a connection's files would be.",
                 "Mount one where the daemon runs, if findmnt shows none there: mount -t tmpfs tmpfs /dev/shm."),

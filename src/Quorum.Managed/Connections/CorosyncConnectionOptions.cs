@@ -80,6 +80,7 @@ public record CorosyncConnectionOptions
         Addresses = Endpoint.Resolve(service),
         AdditionalTrustedUids = AdditionalTrustedUids,
         ConnectTimeout = ConnectTimeout,
+        HasFixedSize = service is WireLimits.CpgServiceName,
         MaxMessageSize = MaxMessageSize,
         SharedMemoryDirectory = SharedMemoryDirectory,
         SharesEvents = SharesEvents,
