@@ -113,6 +113,10 @@ internal sealed class LeaderElectionService(
         {
             logger.NobodyLeads(election.Name);
         }
+        else if (leader.Value is null)
+        {
+            logger.LeadsWithoutValue(leader.NodeName ?? leader.NodeId.ToString(), election.Name);
+        }
         else
         {
             logger.Leads(leader.NodeName ?? leader.NodeId.ToString(), election.Name, leader.Value);

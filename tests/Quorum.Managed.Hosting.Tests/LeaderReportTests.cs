@@ -2,6 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
@@ -46,6 +49,26 @@ public sealed class LeaderReportTests
 
         async Task<HealthReportEntry> CheckAsync() =>
             (await Wait.ForAsync(health.CheckHealthAsync())).Entries["leader-billing"];
+    }
+
+    // The key is what Pacemaker's agent writes. This process only observes, so nothing is published.
+    [Test]
+    public async Task Log_names_no_value_of_a_leader_that_publishes_none()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.SetKey("quorum_managed.leader.billing", CmapValue.Of("version=1 token=7 since=1"));
+        FakeLogCollector logs = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(new FakeLoggerProvider(logs));
+        builder.Services.AddLeaderElection("billing", settings => settings.Endpoint = simulator.Endpoint);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(() => Lines().Any(), "the line about the leader");
+        await host.StopAsync();
+        Assert.That(Lines().First(), Is.EqualTo("node1 leads billing"));
+
+        IEnumerable<string> Lines() =>
+            logs.GetSnapshot().Where(static line => line.Id.Id == 14).Select(static line => line.Message);
     }
 
     [Test]
