@@ -88,7 +88,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     public override string? Refusal(Moment now)
     {
         InvalidOperationException? refused = _next?.Exception?.InnerException as InvalidOperationException;
-        TimeSpan? least = refused?.Data[nameof(IActingPeriod.LeastLeft)] as TimeSpan? ?? _term?.LeastLeft;
+        TimeSpan? least = (refused?.InnerException as ShortTermException)?.LeastLeft ?? _term?.LeastLeft;
         return grace is null && least <= 2 * KillTime
             ? $"corosync's timeouts are too short for the election {election.Name}: no time is left to stop the "
                 + "command. Raise totem.consensus."

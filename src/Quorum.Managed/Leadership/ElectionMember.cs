@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 
@@ -211,16 +212,16 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
         finally
         {
+            // The group is disposed first, and each of the three even if a step before it fails.
+            await using ConfiguredAsyncDisposable lease = _lease.ConfigureAwait(false);
+            using ElectionMemory memory = _memory;
+            await using ConfiguredAsyncDisposable group = _group.ConfigureAwait(false);
             lock (_lock)
             {
                 // Others may lead after ElectionRule.Longest: they are told of the end of this connection.
                 _term?.Lose();
                 _term = null;
             }
-
-            await _group.DisposeAsync().ConfigureAwait(false);
-            _memory.Dispose();
-            await _lease.DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -325,9 +326,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             _wanted = null;
             _rule.IsCandidate = false;
-            // For quorum exec, which adds to its user's grace and so has a message of its own.
-            misfit.Data[nameof(LeastLeft)] = LeastLeft;
-            wanted.SetException(misfit);
+            wanted.SetException(new InvalidOperationException(misfit.Message, new ShortTermException(LeastLeft)));
         }
     }
 
@@ -463,4 +462,12 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
     // too late for the work, this process stays a member, and goes first when it can lead again.
     public ValueTask EndAsync(bool goesOn) =>
         member.EndCandidacy(this, goesOn) ? ValueTask.CompletedTask : member.LeaveAsync();
+}
+
+// Why a grace was refused, for callers that add to their user's grace and so have a message of their own. It is the
+// inner exception, because programs and their tests expect exactly an InvalidOperationException.
+internal sealed class ShortTermException(TimeSpan leastLeft)
+    : Exception($"A term may have only {TimeText.Exact(leastLeft)} left when it is renewed.")
+{
+    public TimeSpan LeastLeft => leastLeft;
 }
