@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -11,20 +10,8 @@ namespace Quorum.Managed.Analyzers;
 /// its token. Work that ends at once, or that checks a monitor itself, does not need the token.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
-public sealed class IgnoredTokenAnalyzer : DiagnosticAnalyzer
+public sealed class IgnoredTokenAnalyzer() : QuorumAnalyzer(Rules.IgnoredToken, Analyze)
 {
-    /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.IgnoredToken);
-
-    /// <inheritdoc/>
-    public override void Initialize(AnalysisContext context)
-    {
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.EnableConcurrentExecution();
-        context.RegisterOperationAction(Analyze, OperationKind.Invocation, OperationKind.MethodBody);
-    }
-
     private static void Analyze(OperationAnalysisContext context)
     {
         foreach (Work work in Work.Find(context, "Quorate"))

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -11,20 +10,8 @@ namespace Quorum.Managed.Analyzers;
 /// has then finished, and what it has started runs without the lead or without quorum.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
-public sealed class LeftRunningAnalyzer : DiagnosticAnalyzer
+public sealed class LeftRunningAnalyzer() : QuorumAnalyzer(Rules.LeftRunning, Analyze)
 {
-    /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.LeftRunning);
-
-    /// <inheritdoc/>
-    public override void Initialize(AnalysisContext context)
-    {
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.EnableConcurrentExecution();
-        context.RegisterOperationAction(Analyze, OperationKind.Invocation, OperationKind.MethodBody);
-    }
-
     // The token of finished work is still cancelled when quorum is lost. So quorate work may start something with it.
     private static void Analyze(OperationAnalysisContext context)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -11,24 +10,12 @@ namespace Quorum.Managed.Analyzers;
 /// stored or passed on may be disposed elsewhere.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
-public sealed class NotDisposedAnalyzer : DiagnosticAnalyzer
+public sealed class NotDisposedAnalyzer() : QuorumAnalyzer(Rules.NotDisposed, Analyze)
 {
-    /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.NotDisposed);
-
-    /// <inheritdoc/>
-    public override void Initialize(AnalysisContext context)
-    {
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.EnableConcurrentExecution();
-        context.RegisterOperationAction(Analyze, OperationKind.Invocation);
-    }
-
     private static void Analyze(OperationAnalysisContext context)
     {
-        IInvocationOperation call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod is { Name: "Connect" or "ConnectAsync", IsStatic: true } method
+        if (context.Operation is IInvocationOperation call
+            && call.TargetMethod is { Name: "Connect" or "ConnectAsync", IsStatic: true } method
             && IsConnection(method.ContainingType)
             && IsLost(call, []))
         {

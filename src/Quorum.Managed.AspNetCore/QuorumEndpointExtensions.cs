@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -132,21 +132,11 @@ public static partial class QuorumEndpointExtensions
             return;
         }
 
-        using MemoryStream body = new();
-        Utf8JsonWriter json = new(body);
-        await using (json.ConfigureAwait(false))
-        {
-            json.WriteStartObject();
-            json.WriteString("type", "about:blank");
-            json.WriteString("title", "This node has no quorum.");
-            json.WriteNumber("status", StatusCodes.Status503ServiceUnavailable);
-            // If the state is quorate here, quorum was lost and is already back.
-            json.WriteString("state", snapshot.State == QuorumState.Inquorate ? "inquorate" : "unknown");
-            json.WriteEndObject();
-        }
-
-        await context.Response.Body.WriteAsync(body.GetBuffer().AsMemory(0, (int)body.Length), context.RequestAborted)
-            .ConfigureAwait(false);
+        // If the state is quorate here, quorum was lost and is already back.
+        string state = snapshot.State == QuorumState.Inquorate ? "inquorate" : "unknown";
+        byte[] body = Encoding.UTF8.GetBytes(
+            $$"""{"type":"about:blank","title":"This node has no quorum.","status":503,"state":"{{state}}"}""");
+        await context.Response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
     }
 
     private static ILogger Logger(HttpContext context) => context.RequestServices

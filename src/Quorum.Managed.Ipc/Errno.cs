@@ -139,4 +139,12 @@ public static class Errno
     // more likely to be the cause.
     internal static int Of(SocketException cause) =>
         cause.SocketErrorCode == SocketError.TooManyOpenSockets ? EMFILE : cause.NativeErrorCode;
+
+    // The error number of a call on a file; null if the exception has none.
+    internal static int? OfFile(Exception cause) => cause switch
+    {
+        FileNotFoundException or DirectoryNotFoundException => ENOENT,
+        UnauthorizedAccessException => EACCES,
+        _ => cause.HResult is > 0 and < 4096 ? cause.HResult : null,
+    };
 }

@@ -13,8 +13,8 @@ internal static class ParsedOption
     public static Option<T[]?> CreateMany<T>(
         string name, string helpName, string description, Func<string, T> parse, bool isList = false)
     {
-        Option<T[]?> option = OfWords<T[]?>(
-            name, helpName, description, words => [.. (isList ? words.SelectMany(WordList.Split) : words).Select(parse)]);
+        Option<T[]?> option = OfWords<T[]?>(name, helpName, description, words =>
+            [.. (isList ? words.SelectMany(WordList.Split) : words).Select(parse)]);
         option.Arity = ArgumentArity.OneOrMore;
         return option;
     }

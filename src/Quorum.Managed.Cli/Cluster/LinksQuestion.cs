@@ -31,10 +31,8 @@ internal static class LinksQuestion
         }
 
         LinksReport best = LinksReport.Missing(node, LinksProblem.NoAddress);
-        while (questions.Count > 0)
+        await foreach (Task<LinksReport> next in Task.WhenEach(questions))
         {
-            Task<LinksReport> next = await Task.WhenAny(questions);
-            questions.Remove(next);
             LinksReport report = await next;
             best = report.Problem < best.Problem ? report : best;
             if (best.Problem == LinksProblem.None)

@@ -98,19 +98,10 @@ internal sealed record LinksReport(
     }
 
     // Null if the gateway could not read this part.
-    private static double? AgeOf(JsonTree status, string name)
-    {
-        foreach (JsonTree part in status["parts"].Items)
-        {
-            if (name.Equals(part["name"].Text, StringComparison.Ordinal)
-                && part["ageSeconds"] is { IsNull: false } age)
-            {
-                return age.Number;
-            }
-        }
-
-        return null;
-    }
+    private static double? AgeOf(JsonTree status, string name) => status["parts"].Items
+        .Where(part => name.Equals(part["name"].Text, StringComparison.Ordinal) && !part["ageSeconds"].IsNull)
+        .Select(static part => (double?)part["ageSeconds"].Number)
+        .FirstOrDefault();
 
     private static List<ReportedLink> LinksOf(JsonTree node, ClusterNode to)
     {

@@ -28,14 +28,11 @@ internal static class WaitCommand
 
             monitor.Start();
             using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            if (daemon.GivenTimeout(result) is { } timeout)
-            {
-                limit.CancelAfter(timeout);
-            }
-
+            limit.CancelAfter(daemon.GivenTimeout(result) ?? Timeout.InfiniteTimeSpan);
             try
             {
-                StatusReport report = StatusReport.Of(await WaitAsync(monitor, isQuiet ? SayNothing : host.WriteError, limit.Token));
+                StatusReport report = StatusReport.Of(
+                    await WaitAsync(monitor, isQuiet ? static _ => { } : host.WriteError, limit.Token));
                 if (!isQuiet)
                 {
                     _ = host.TryWrite(writer => Write(writer, report, json), CommandHost.NoLimit);
@@ -62,10 +59,6 @@ internal static class WaitCommand
             }
         });
         return command;
-    }
-
-    private static void SayNothing(string line)
-    {
     }
 
     private static async Task<QuorumSnapshot> WaitAsync(

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Gateway;
@@ -10,32 +9,25 @@ internal sealed class ClusterPoller : IAsyncDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly CorosyncConnectionOptions _options;
     private readonly TimeSpan _interval;
     private readonly ClusterViewReader _reader;
 
-    [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "Callers may wake it.")]
-    private readonly SemaphoreSlim _wake = new(0);
-    private CmapConnection? _statistics;
+    private readonly KeptConnection<CmapConnection> _statistics;
+    private readonly WakeUp _wake = new();
     private PolledCluster _latest = PolledCluster.Empty;
 
     public ClusterPoller(CorosyncConnectionOptions options, TimeSpan interval)
     {
-        _options = options with { ConnectTimeout = RequestTimeout, RequestTimeout = RequestTimeout };
+        options = options with { ConnectTimeout = RequestTimeout, RequestTimeout = RequestTimeout };
         _interval = interval;
-        _reader = new ClusterViewReader(_options);
+        _reader = new ClusterViewReader(options);
+        _statistics = new(stop => CmapConnection.ConnectAsync(options, CmapMap.Statistics, stop));
     }
 
     public PolledCluster Latest => Volatile.Read(ref _latest);
 
     // Call this when the membership or the state has changed.
-    public void Wake()
-    {
-        if (_wake.CurrentCount == 0)
-        {
-            _wake.Release();
-        }
-    }
+    public void Wake() => _wake.Set();
 
     public async Task RunAsync(Action changed, CancellationToken cancellationToken)
     {
@@ -53,7 +45,7 @@ internal sealed class ClusterPoller : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await CloseStatisticsAsync();
+        _statistics.Dispose();
         await _reader.DisposeAsync();
     }
 
@@ -67,25 +59,14 @@ internal sealed class ClusterPoller : IAsyncDisposable
 
         try
         {
-            _statistics ??= await CmapConnection
-                .ConnectAsync(_options, CmapMap.Statistics, cancellationToken);
-            return await LinkStatistics.ReadAsync(_statistics, view, cancellationToken);
+            return await _statistics.UseAsync(
+                (cmap, stop) => LinkStatistics.ReadAsync(cmap, view, stop), cancellationToken);
         }
         catch (Exception e) when (e is QuorumException or InvalidOperationException or OverflowException)
         {
             // Either the daemon has gone, which the view shows, or a number has an unexpected type. The next round
             // connects again.
-            await CloseStatisticsAsync();
             return [];
-        }
-    }
-
-    private async ValueTask CloseStatisticsAsync()
-    {
-        if (_statistics is { } statistics)
-        {
-            _statistics = null;
-            await statistics.DisposeAsync();
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed class NodeWatch(
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestBeat = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim _wake = new(0);
+    private readonly WakeUp _wake = new();
     private readonly Lock _publishing = new();
     private StatusEvent _status = new(0, []);
     private volatile Stopwatch _sinceBeat = Stopwatch.StartNew();
@@ -44,7 +44,6 @@ internal sealed class NodeWatch(
             election.Changed -= OnLeaderChanged;
         }
 
-        _wake.Dispose();
         base.Dispose();
     }
 
@@ -61,7 +60,7 @@ internal sealed class NodeWatch(
         {
             // All of these tasks run until the host stops. If one fails, the gateway ends.
             await TaskGroup.RunAsync(
-                stoppingToken, stop => poller.RunAsync(Wake, stop), pacemaker.RunAsync, LoopAsync);
+                stoppingToken, stop => poller.RunAsync(_wake.Set, stop), pacemaker.RunAsync, LoopAsync);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
@@ -121,23 +120,7 @@ internal sealed class NodeWatch(
         }
     }
 
-    private void OnChanged(object? sender, QuorumSnapshot snapshot) => Wake();
+    private void OnChanged(object? sender, QuorumSnapshot snapshot) => _wake.Set();
 
-    private void OnLeaderChanged(object? sender, LeaderInfo? leader) => Wake();
-
-    // The monitor may report a change while the gateway is ending.
-    private void Wake()
-    {
-        try
-        {
-            if (_wake.CurrentCount == 0)
-            {
-                _wake.Release();
-            }
-        }
-        catch (ObjectDisposedException)
-        {
-            // The loop has already ended, so nothing waits.
-        }
-    }
+    private void OnLeaderChanged(object? sender, LeaderInfo? leader) => _wake.Set();
 }

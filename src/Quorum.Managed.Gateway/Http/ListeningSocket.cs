@@ -30,7 +30,7 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
 
     public bool TryOpen()
     {
-        Close();
+        Dispose();
         try
         {
             Socket = Bind();
@@ -49,8 +49,8 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
         }
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)
         {
-            Close();
-            IsInUse = IsAddressInUse(e);
+            Dispose();
+            IsInUse = e is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
             // .NET reports a missing directory as an address that cannot be assigned.
             Problem = Path.GetDirectoryName(address.SocketPath) is { } folder && !Directory.Exists(folder)
                 ? $"there is no directory {folder}"
@@ -60,18 +60,14 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
         return Socket is not null;
     }
 
-    public void Dispose() => Close();
-
-    public override string ToString() => address.ToString();
-
-    private static bool IsAddressInUse(Exception error) =>
-        error is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
-
-    private void Close()
+    // TryOpen may be called again afterwards.
+    public void Dispose()
     {
         Socket?.Dispose();
         Socket = null;
     }
+
+    public override string ToString() => address.ToString();
 
     private Socket Bind()
     {

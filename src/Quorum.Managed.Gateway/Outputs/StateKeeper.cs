@@ -121,15 +121,12 @@ internal sealed class KeeperProcess : IDisposable
     public static KeeperProcess Start(string path, StateFormat format)
     {
         string[] command = OwnProgram.Command("quorum-gateway.dll");
-        ProcessStartInfo start = new(command[0], command[1..])
+        ProcessStartInfo start = new(command[0], [.. command[1..], StateKeeper.Argument, format.ToString(), path])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             UseShellExecute = false,
         };
-        start.ArgumentList.Add(StateKeeper.Argument);
-        start.ArgumentList.Add(format.ToString());
-        start.ArgumentList.Add(path);
         // Otherwise systemd could mistake the keeper for the service.
         start.Environment.Remove("NOTIFY_SOCKET");
         start.Environment.Remove("WATCHDOG_USEC");

@@ -103,7 +103,8 @@ public sealed class SimulationCommand
     {
         string[] parts = text.Split('|');
         uint[][] groups = Array.Exists(parts, string.IsNullOrWhiteSpace)
-            ? throw new FormatException("partition takes groups of node numbers with | between them: partition 1 2 | 3.")
+            ? throw new FormatException(
+                "partition takes groups of node numbers with | between them: partition 1 2 | 3.")
             : [.. parts.Select(static group => WordList.Split(group).Select(NodeNumber).ToArray())];
         if (groups.SelectMany(static group => group).Distinct().Count() != groups.Sum(static group => group.Length))
         {

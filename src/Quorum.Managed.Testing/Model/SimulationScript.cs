@@ -9,8 +9,8 @@ namespace Quorum.Managed.Testing;
 /// A script is a text with one step on each line. The time of <c>at 2s leave 3</c> counts from the start of the script.
 /// The time of <c>after 500ms heal</c> counts from the step before. A time is a number with <c>ms</c>, <c>s</c>,
 /// <c>m</c> or <c>h</c>, and no step may be earlier than the step before. The commands are those of
-/// <see cref="SimulationCommand"/>. Empty lines are ignored, and so is a <c>#</c> with the rest of its line. In the text
-/// of <c>say</c>, only a <c>#</c> between blanks begins such a comment.
+/// <see cref="SimulationCommand"/>. Empty lines are ignored, and so is a <c>#</c> with the rest of its line. In the
+/// text of <c>say</c>, only a <c>#</c> between blanks begins such a comment.
 /// </para>
 /// </remarks>
 public sealed class SimulationScript

@@ -87,7 +87,9 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
         }
         catch (Exception e) when (e is Win32Exception or IOException or UnauthorizedAccessException)
         {
-            return new ConnectResponse { Error = -ErrnoOf(e) };
+            // A full file system is the only failure for which .NET has no error number.
+            int errno = (e as Win32Exception)?.NativeErrorCode ?? Errno.OfFile(e) ?? Errno.ENOSPC;
+            return new ConnectResponse { Error = -errno };
         }
     }
 
@@ -116,14 +118,4 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
         directory.GiveToClient();
         return channel;
     }
-
-    // A full file system is the only failure for which .NET has no error number.
-    private static int ErrnoOf(Exception e) => e switch
-    {
-        Win32Exception failed => failed.NativeErrorCode,
-        FileNotFoundException or DirectoryNotFoundException => Errno.ENOENT,
-        UnauthorizedAccessException => Errno.EACCES,
-        { HResult: > 0 and < 4096 } => e.HResult,
-        _ => Errno.ENOSPC,
-    };
 }

@@ -49,15 +49,9 @@ internal sealed record ConfiguredVotes(
             Expected = await NumberAsync("expected_votes").ConfigureAwait(false),
         };
 
-        async ValueTask<string?> TextAsync(string key) =>
-            await connection.GetAsync(Prefix + key, cancellationToken).ConfigureAwait(false) is { } value
-                ? TextOf(value)
-                : null;
+        ValueTask<string?> TextAsync(string key) => ReadTextAsync(connection, Prefix + key, cancellationToken);
 
-        async ValueTask<ulong?> NumberAsync(string key) =>
-            await connection.GetAsync(Prefix + key, cancellationToken).ConfigureAwait(false) is { } value
-                ? NumberOf(value)
-                : null;
+        ValueTask<ulong?> NumberAsync(string key) => ReadNumberAsync(connection, Prefix + key, cancellationToken);
     }
 
     // corosync stores some of the configuration's numbers as text.
@@ -68,10 +62,13 @@ internal sealed record ConfiguredVotes(
             ? number
             : null;
 
-    public static string? TextOf(CmapValue value) =>
-        value.TryGetText(out string? text) ? text
-        : value.TryGetUInt64(out ulong number) ? number.ToString(CultureInfo.InvariantCulture)
-        : null;
+    public static async ValueTask<ulong?> ReadNumberAsync(CmapConnection cmap, string key, CancellationToken stop) =>
+        await cmap.GetAsync(key, stop).ConfigureAwait(false) is { } value ? NumberOf(value) : null;
+
+    public static async ValueTask<string?> ReadTextAsync(CmapConnection cmap, string key, CancellationToken stop) =>
+        await cmap.GetAsync(key, stop).ConfigureAwait(false) is not { } value ? null
+        : value.TryGetText(out string? text) ? text
+        : NumberOf(value)?.ToString(CultureInfo.InvariantCulture);
 
     // Whether these members have the majority of the votes, or half of them with the tie breaker's node. Two such sets
     // share a node, so no two sides of a cluster are exclusive at the same time.

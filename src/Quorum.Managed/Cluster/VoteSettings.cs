@@ -53,15 +53,10 @@ internal sealed record VoteSettings
             HasHeuristics = heuristics is not (null or "off"),
         };
 
-        async ValueTask<string?> TextAsync(string key) =>
-            await connection.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value
-                ? ConfiguredVotes.TextOf(value)
-                : null;
+        ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
 
-        async ValueTask<ulong?> NumberAsync(string key) =>
-            await connection.GetAsync(Runtime + key, cancellationToken).ConfigureAwait(false) is { } value
-                ? ConfiguredVotes.NumberOf(value)
-                : null;
+        ValueTask<ulong?> NumberAsync(string key) =>
+            ConfiguredVotes.ReadNumberAsync(connection, Runtime + key, cancellationToken);
     }
 
     // The nodes of a list, in its order; null for "lowest" and "highest".

@@ -186,9 +186,9 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
 
     /// <inheritdoc cref="Dispose()"/>
     /// <returns>
-    /// Completes at once, except after a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has timed out. Then
-    /// it waits up to 5 s until corosync has taken the join back, so that the process can end without leaving a dead
-    /// member in the group.
+    /// Completes at once, except after a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has timed out.
+    /// Then it waits up to 5 s until corosync has taken the join back, so that the process can end without leaving a
+    /// dead member in the group.
     /// </returns>
     public ValueTask DisposeAsync()
     {

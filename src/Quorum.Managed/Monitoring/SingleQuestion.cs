@@ -58,8 +58,9 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan patience)
             static _ => { });
         try
         {
-            return (await new SingleQuestion(core, half)
-                .AskAsync(new MonitorConnection(connection, identity, records), limit).ConfigureAwait(false), connection);
+            SingleAnswer answer = await new SingleQuestion(core, half)
+                .AskAsync(new MonitorConnection(connection, identity, records), limit).ConfigureAwait(false);
+            return (answer, connection);
         }
         finally
         {

@@ -11,8 +11,8 @@ internal static class Durations
 
     public static TimeSpan Parse(string text, bool mayBeZero = false)
     {
-        double milliseconds = MillisecondsIn(text)
-            ?? throw new FormatException($"'{text}' is not a duration: write 500ms, 5s, 2m, 1h or a number of seconds.");
+        double milliseconds = MillisecondsIn(text) ?? throw new FormatException(
+            $"'{text}' is not a duration: write 500ms, 5s, 2m, 1h or a number of seconds.");
         return (milliseconds >= 1 || (mayBeZero && milliseconds >= 0)) && milliseconds <= Longest.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new FormatException(

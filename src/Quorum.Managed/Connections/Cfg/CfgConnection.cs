@@ -21,10 +21,6 @@ namespace Quorum.Managed;
 /// </remarks>
 public sealed class CfgConnection : CorosyncConnection
 {
-    private static readonly Func<NodeStatusResponse, CfgNodeStatus?> SelectStatus = static answer => answer.Status;
-    private static readonly Func<GetNodeAddressesResponse, IReadOnlyList<IPAddress>?> SelectAddresses =
-        static answer => answer.Addresses;
-
     private readonly CfgConnectionOptions _options;
     private readonly ShutdownQuestions _questions;
     private DaemonAge _age;
@@ -91,7 +87,7 @@ public sealed class CfgConnection : CorosyncConnection
     public ValueTask<IReadOnlyList<IPAddress>?> GetNodeAddressesAsync(
         NodeId node = default, CancellationToken cancellationToken = default) =>
         RequestAsync<GetNodeAddressesRequest, GetNodeAddressesResponse, IReadOnlyList<IPAddress>?>(
-            new(node), SelectAddresses, cancellationToken);
+            new(node), static answer => answer.Addresses, cancellationToken);
 
     /// <summary>Asks for the state of a node and its links (corosync_cfg_node_status_get(3)).</summary>
     /// <param name="node">The node. For this node, give its id: 0 is not accepted here.</param>
@@ -122,7 +118,7 @@ public sealed class CfgConnection : CorosyncConnection
     {
         ThrowIfOld(NodeStatusRequest.Name);
         return RequestAsync<NodeStatusRequest, NodeStatusResponse, CfgNodeStatus?>(
-            new(node), SelectStatus, cancellationToken);
+            new(node), static answer => answer.Status, cancellationToken);
     }
 
     /// <summary>

@@ -14,17 +14,23 @@ internal sealed class CmapTrackers(CmapConnection connection, CmapMap map)
     public async ValueTask<ulong> AddAsync(
         string prefix, CmapChanges? changes, CmapChangedCallback? callback, CallMode mode)
     {
-        CmapTrackAddRequest request = Begin(prefix, changes, callback);
+        ulong number = (ulong)Interlocked.Increment(ref _last);
+        CmapChanges most = map == CmapMap.Configuration ? CmapChanges.All : CmapChanges.Added | CmapChanges.Deleted;
+        CmapTrackAddRequest request = new(map, prefix, changes ?? most, number);
+
+        // Register the callback before the request is sent, because events may arrive before the answer.
+        _trackers[number] = new Tracker(callback, Handle: 0);
         try
         {
-            return End(request, await connection
-                .RequestAsync<CmapTrackAddRequest, CmapHandleResponse>(request, mode)
-                .ConfigureAwait(false));
+            CmapHandleResponse answer = await connection
+                .RequestAsync<CmapTrackAddRequest, CmapHandleResponse>(request, mode).ConfigureAwait(false);
+            _trackers[number] = new Tracker(callback, answer.Handle);
+            return number;
         }
         catch
         {
             // The daemon may have created the tracker anyway. Its events are dropped.
-            _trackers.TryRemove(request.Tag, out _);
+            _trackers.TryRemove(number, out _);
             throw;
         }
     }
@@ -67,22 +73,6 @@ internal sealed class CmapTrackers(CmapConnection connection, CmapMap map)
     // In the statistics map, additions and deletions have both an old and a new value, which are the same.
     private static CmapValue? Real(CmapValue value) => value.Type == CmapValueType.None ? null : value;
 
-    // Register the callback before the request is sent, because events may arrive before the answer.
-    private CmapTrackAddRequest Begin(string prefix, CmapChanges? changes, CmapChangedCallback? callback)
-    {
-        ulong number = (ulong)Interlocked.Increment(ref _last);
-        CmapChanges most = map == CmapMap.Configuration ? CmapChanges.All : CmapChanges.Added | CmapChanges.Deleted;
-        CmapTrackAddRequest request = new(map, prefix, changes ?? most, number);
-        _trackers[number] = new Tracker(callback);
-        return request;
-    }
-
-    private ulong End(CmapTrackAddRequest request, CmapHandleResponse answer)
-    {
-        _trackers[request.Tag].Handle = answer.Handle;
-        return request.Tag;
-    }
-
     private CmapTrackDeleteRequest Remove(ulong number) =>
         _trackers.TryGetValue(number, out Tracker? tracker)
         && tracker.Handle is not 0 and ulong handle
@@ -90,17 +80,6 @@ internal sealed class CmapTrackers(CmapConnection connection, CmapMap map)
             ? new CmapTrackDeleteRequest(handle)
             : throw new ArgumentException("This connection has no such tracker.", nameof(number));
 
-    private sealed class Tracker(CmapChangedCallback? callback)
-    {
-        private ulong _handle;
-
-        public CmapChangedCallback? Callback => callback;
-
-        // Zero, which is never a valid handle, until the daemon has answered. Events may arrive before that.
-        public ulong Handle
-        {
-            get => Volatile.Read(ref _handle);
-            set => Volatile.Write(ref _handle, value);
-        }
-    }
+    // Handle: zero, which is never a valid handle, until the daemon has answered.
+    private sealed record Tracker(CmapChangedCallback? Callback, ulong Handle);
 }

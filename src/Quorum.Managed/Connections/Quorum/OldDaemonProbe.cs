@@ -35,7 +35,7 @@ internal static class OldDaemonProbe
             return known;
         }
 
-        ulong? started = StartOf(connection.Peer.ProcessId);
+        ulong? started = connection.Peer.ProcessId > 0 ? StartOf(connection.Peer.ProcessId) : null;
         try
         {
             using IpcConnection probe = await Exchanges
@@ -76,8 +76,7 @@ internal static class OldDaemonProbe
         }
 
         int process = connection.Peer.ProcessId;
-        if (process > 0
-            && Known.TryGetValue(process, out (ulong Started, bool IsCorosync2) found)
+        if (Known.TryGetValue(process, out (ulong Started, bool IsCorosync2) found)
             && StartOf(process) == found.Started)
         {
             known = new DaemonAge(found.IsCorosync2);
@@ -114,10 +113,9 @@ internal static class OldDaemonProbe
         }
 
         bool isCorosync2 = answer.Error == CorosyncError.Ok;
-        int process = connection.Peer.ProcessId;
-        if (process > 0 && started is { } time)
+        if (started is { } time)
         {
-            Known[process] = (time, isCorosync2);
+            Known[connection.Peer.ProcessId] = (time, isCorosync2);
         }
 
         return new DaemonAge(isCorosync2);
@@ -160,32 +158,17 @@ internal static class OldDaemonProbe
     // /proc does not show it.
     private static ulong? StartOf(int process)
     {
-        if (process <= 0)
-        {
-            return null;
-        }
-
         try
         {
             // Field 22. Field 2 is the program's name in parentheses, which may contain any character.
-            string path = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat");
-            ReadOnlySpan<char> stat = File.ReadAllText(path);
-            stat = stat[(stat.LastIndexOf(')') + 1)..].Trim();
-            int field = 3;
-            foreach (Range range in stat.Split(' '))
-            {
-                if (field++ == 22)
-                {
-                    return ulong.TryParse(stat[range], CultureInfo.InvariantCulture, out ulong time) ? time : null;
-                }
-            }
+            string stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
+            string? field = stat[(stat.LastIndexOf(')') + 1)..].Trim().Split(' ').ElementAtOrDefault(22 - 3);
+            return ulong.TryParse(field, CultureInfo.InvariantCulture, out ulong time) ? time : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }
-
-        return null;
     }
 }
 

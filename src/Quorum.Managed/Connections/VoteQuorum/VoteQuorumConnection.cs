@@ -21,8 +21,6 @@ namespace Quorum.Managed;
 /// </remarks>
 public sealed class VoteQuorumConnection : CorosyncConnection
 {
-    private static readonly Func<GetInfoResponse, VoteQuorumInfo?> SelectInfo = Info;
-
     private readonly VoteQuorumCallbacks? _callbacks;
 
     private VoteQuorumConnection(IpcConnection ipc, VoteQuorumConnectionOptions options)
@@ -73,8 +71,7 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<VoteQuorumInfo?> GetInfoAsync(
         NodeId node = default, CancellationToken cancellationToken = default) =>
-        RequestAsync<GetInfoRequest, GetInfoResponse, VoteQuorumInfo?>(
-            new(node), SelectInfo, cancellationToken);
+        RequestAsync<GetInfoRequest, GetInfoResponse, VoteQuorumInfo?>(new(node), Info, cancellationToken);
 
     /// <summary>Asks for notifications (votequorum_trackstart(3)).</summary>
     /// <param name="flags">Which notifications. Unknown bits are passed on, as libvotequorum does.</param>
