@@ -60,7 +60,7 @@ internal static class SimulateCommand
         }
         catch (Exception e) when (e is InvalidOperationException or IOException && !CommandHost.IsBrokenPipe(e))
         {
-            host.WriteError(e.Message);
+            host.WriteError(UsageException.WithoutParameter(e.Message));
             return ExitCodes.Unknown;
         }
     }

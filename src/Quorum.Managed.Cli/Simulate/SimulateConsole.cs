@@ -121,7 +121,7 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
         }
         catch (Exception e) when (e is FormatException or ArgumentException or IOException)
         {
-            host.WriteError(e.Message);
+            host.WriteError(UsageException.WithoutParameter(e.Message));
         }
     }
 

@@ -61,7 +61,7 @@ public sealed class SimulateCommandTests
             ["simulate", "--endpoint", _endpoint, "--script", script], host => host with { In = TextReader.Null });
         File.Delete(script);
         Assert.That(run.ExitCode, Is.EqualTo(2), run.Error);
-        Assert.That(run.Error, Does.StartWith("quorum: line 1: There is no node 4"));
+        Assert.That(run.Error, Is.EqualTo("quorum: line 1: There is no node 4; the nodes are 1, 2, 3.\n"));
     }
 
     [Test]
