@@ -16,7 +16,12 @@ public sealed class SingleQuestionTests
         FakeDaemon daemon = new();
         daemon.Say(true, Ring, All);
         daemon.Hang();
-        SingleAnswer answer = await AskAsync(daemon, reading, daemon.Continue);
+        SingleAnswer answer = await AskAsync(daemon, reading, core =>
+        {
+            // The session's own report of the answer comes on another thread, and so perhaps too late for this test.
+            _ = core.Answered(true, core.Time.Now(), core.Facts.Notifications, null, null);
+            daemon.Continue();
+        });
         Assert.That((answer.Snapshot.State, answer.IsOfOlderRing), Is.EqualTo((QuorumState.Quorate, false)));
     }
 
@@ -27,13 +32,13 @@ public sealed class SingleQuestionTests
         SingleAnswer answer = await AskAsync(
             daemon,
             reading,
-            () => daemon.Tell(new QuorumChanged(true, Ring, All)),
+            _ => daemon.Tell(new QuorumChanged(true, Ring, All)),
             new NodeListChanged(Ring, All, NodeList.Empty, NodeList.Empty));
         Assert.That((answer.Snapshot.State, answer.IsOfOlderRing), Is.EqualTo((QuorumState.Quorate, false)));
     }
 
     private static async Task<SingleAnswer> AskAsync(
-        FakeDaemon daemon, int reading, Action meanwhile, QuorumNotification? waiting = null)
+        FakeDaemon daemon, int reading, Action<MonitorCore> meanwhile, QuorumNotification? waiting = null)
     {
         using MonitorIdentity identity = MonitorIdentity.Take("test");
         QuorumMonitorOptions options = new()
@@ -49,8 +54,9 @@ public sealed class SingleQuestionTests
             daemon.Tell(waiting);
         }
 
-        HeldUpClock clock = new(reading, meanwhile);
+        HeldUpClock clock = new();
         using MonitorCore core = new(options, clock, static _ => { });
+        clock.HoldUpAt(reading, () => meanwhile(core));
         Task<SingleAnswer> asking = new SingleQuestion(core, Wait.Bound).AskAsync(connection, CancellationToken.None);
         clock.HoldUp();
         await Wait.UntilAsync(
@@ -64,10 +70,10 @@ public sealed class SingleQuestionTests
     }
 
     // One of its readings takes 400 ms, in which something else happens.
-    private sealed class HeldUpClock(int reading, Action meanwhile) : TimeProvider
+    private sealed class HeldUpClock : TimeProvider
     {
-        private Action? _meanwhile = meanwhile;
-        private int _readings;
+        private Action? _meanwhile;
+        private int _readingsLeft;
 
         public SuspendableTimeProvider Time { get; } = new();
 
@@ -78,13 +84,15 @@ public sealed class SingleQuestionTests
 
         public override long GetTimestamp()
         {
-            if (Interlocked.Increment(ref _readings) == reading)
+            if (Interlocked.Decrement(ref _readingsLeft) == 0)
             {
                 HoldUp();
             }
 
             return Time.GetTimestamp();
         }
+
+        public void HoldUpAt(int reading, Action meanwhile) => (_readingsLeft, _meanwhile) = (reading, meanwhile);
 
         // Only the first call has an effect.
         public void HoldUp()

@@ -13,11 +13,7 @@ public sealed class FullSharedMemoryTests(string service, string remedy) : Servi
     [Test]
     public async Task Error_recommends_smaller_rings_only_where_the_user_can_choose_them()
     {
-        Task<RawPeer> served = Daemon.ServeAsync(static peer =>
-        {
-            peer.ReadConnectRequest();
-            peer.Send(RawPeer.Refusal(-Errno.ENOSPC));
-        });
+        Task<RawPeer> served = Daemon.ServeAsync(static peer => peer.Send(RawPeer.Refusal(-Errno.ENOSPC)));
         Assert.That(
             () => _isGroup
                 ? CpgConnection.Connect(WithLimits(new CpgConnectionOptions()))
