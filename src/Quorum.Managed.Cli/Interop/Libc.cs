@@ -222,15 +222,15 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "setpgid")]
     public static partial void Setpgid(int process, int group);
 
-    // Descendants whose parent has ended become children of this process.
-    public static void AdoptOrphans() => Prctl(SetChildSubreaper, 1);
+    // Descendants whose parent has ended become children of this process. Returns false if the kernel refuses.
+    public static bool AdoptOrphans() => Prctl(SetChildSubreaper, 1) == 0;
 
     // The name that ps and killall show. Ends with a zero byte.
     public static void SetName(ReadOnlySpan<byte> name)
     {
         fixed (byte* start = name)
         {
-            Prctl(SetProcessName, (nint)start);
+            _ = Prctl(SetProcessName, (nint)start);
         }
     }
 
@@ -320,7 +320,7 @@ internal static unsafe partial class Libc
     private static partial int Sigprocmask(int how, ulong* signals, ulong* before);
 
     [LibraryImport("libc", EntryPoint = "prctl")]
-    private static partial void Prctl(int option, nint argument);
+    private static partial int Prctl(int option, nint argument);
 
     [LibraryImport("libc", EntryPoint = "prlimit")]
     private static partial int Prlimit(int process, int resource, ulong* limits, ulong* before);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
@@ -39,6 +40,25 @@ public sealed class ExecLimitTests : ExecFixture
         CommandResult end = await EndAsync(exec);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
         await NothingLivesAsync();
+    }
+
+    [Test]
+    public async Task Kernel_that_refuses_a_subreaper_is_reported_and_the_command_runs([Values] bool refuses)
+    {
+        string filter = Path.Combine(Folder, "seccomp");
+        Requirement.Check(
+            NativeProgram.Compile(["gcc"], "seccomp.c", filter, out string? whyNot) is null ? whyNot : null,
+            Assert.Ignore,
+            Assert.Fail);
+        int prctl = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 157 : 167;
+        CommandResult end = await RunAsync(
+            ["env", $"SECCOMP_ALSO={(refuses ? prctl : -1)}", filter, .. Words([], "echo", "ran")]);
+        Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "ran\n")), end.Error);
+        Assert.That(
+            end.Error,
+            refuses
+                ? Does.Contain("warning: the kernel refuses").And.Contain("may keep running without quorum")
+                : Does.Not.Contain("warning"));
     }
 
     [Test]

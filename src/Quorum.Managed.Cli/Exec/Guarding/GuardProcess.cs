@@ -58,7 +58,7 @@ internal static unsafe class GuardProcess
         _ = Libc.Fcntl(exec.Descriptor, SetDescriptorFlags, CloseOnExec);
         // A signal to exec's group, such as SIGKILL or SIGSTOP, must not reach the guard.
         Libc.Setpgid(0, 0);
-        Libc.AdoptOrphans();
+        _ = Libc.AdoptOrphans(); // If the kernel refuses, it has refused exec too, and exec has said so.
         Libc.SetName("quorum-guard\0"u8);
 
         ProcessImage image = ProcessImage.Read(args);
