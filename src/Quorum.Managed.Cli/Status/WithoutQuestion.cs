@@ -3,8 +3,8 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
 
-// check --without: may these nodes be taken down? words: the nodes as the user has named them.
-internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] words, bool countsServices)
+// check --without: may these nodes be taken down? lists: the nodes as the user has named them.
+internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] lists, bool countsServices)
 {
     private const string ThisNode = ".";
     private const string ById = "id:";
@@ -77,6 +77,11 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
             .OfType<PacemakerNode>()
             .Where(node => pacemaker.WillFence(node) || node is { IsOnline: true, IsShuttingDown: true });
 
+    // corosync allows a blank in a node's name. Such a name is one word.
+    private IEnumerable<string> WordsFor(ClusterView view) => lists
+        .SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries))
+        .SelectMany(part => Find(view, part).Length > 0 ? [part] : WordList.Split(part));
+
     // Down: Pacemaker's names of all nodes that will be gone, and are online now.
     private (WithoutAnswer Answer, string[] Down) Judge(StatusReport report)
     {
@@ -89,7 +94,7 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
         }
 
         if (IsMissed(report.Pacemaker) && view.Nodes.Any(static node => node.Name is null)
-            && Array.Find(words, word => Find(view, word).Length == 0) is { } unknown)
+            && WordsFor(view).FirstOrDefault(word => Find(view, word).Length == 0) is { } unknown)
         {
             return (NotKnown($"corosync has no node '{unknown}', and {report.Pacemaker.Note}"), []);
         }
@@ -143,7 +148,7 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
         List<NodeId> named = [];
         List<PacemakerNode> remote = [];
         IReadOnlyList<PacemakerNode> remoteNodes = pacemaker?.RemoteNodes ?? [];
-        foreach (string word in words)
+        foreach (string word in WordsFor(view))
         {
             switch (Find(view, word))
             {

@@ -56,6 +56,9 @@ public sealed class ExplanationTests
     [TestCase("node2", 0)]
     [TestCase(".", 0)]
     [TestCase("., node2", 1)]
+    [TestCase("node1 node2", 1)]
+    [TestCase("1;--without;2", 1)]
+    [TestCase("2,", 64)]
     [TestCase("2,2", 0)]
     [TestCase("id:2", 0)]
     [TestCase("NODE2", 0)]
@@ -66,7 +69,7 @@ public sealed class ExplanationTests
     public async Task Check_without_answers_by_its_exit_code(string nodes, int exitCode)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(3) });
-        CommandRun run = await AskAsync(simulator, "check", "--without", nodes);
+        CommandRun run = await AskAsync(simulator, ["check", "--without", .. nodes.Split(';')]);
         Assert.That(run.ExitCode, Is.EqualTo(exitCode), run.ToString());
         Assert.That(run.Out, exitCode switch
         {
@@ -110,6 +113,15 @@ public sealed class ExplanationTests
         Assert.That(run.Error, exitCode == 0
             ? Is.Empty
             : Does.Contain("db2.prod.example.com (id:2, 192.0.2.2, 198.51.100.2)"));
+    }
+
+    [Test]
+    public async Task Check_without_takes_a_name_with_a_blank_for_one_node()
+    {
+        SimulatedCluster cluster = new([new SimulatedNode(1), new(2) { Name = "rack 1" }, new(3)]);
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
+        CommandRun run = await AskAsync(simulator, "check", "--without", "rack 1");
+        Assert.That(run.Out, Does.StartWith("Stays quorate without rack 1"), run.Error);
     }
 
     // An address that is the name of another node can mean either.
