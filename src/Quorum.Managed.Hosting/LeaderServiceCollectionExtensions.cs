@@ -20,7 +20,7 @@ public static class LeaderServiceCollectionExtensions
     /// <param name="name">The election's name. See <see cref="LeaderElection"/>.</param>
     /// <param name="configure">Sets the options; <see langword="null"/> for the defaults.</param>
     /// <returns>The services.</returns>
-    /// <exception cref="ArgumentException">The name cannot be one.</exception>
+    /// <exception cref="ArgumentException">The name is not valid.</exception>
     public static IServiceCollection AddLeaderElection(
         this IServiceCollection services, string name, Action<LeaderElectionSettings>? configure = null)
     {
@@ -42,7 +42,7 @@ public static class LeaderServiceCollectionExtensions
     /// <param name="name">The election's name. See <see cref="LeaderElection"/>.</param>
     /// <param name="configuration">The section, for example <c>builder.Configuration.GetSection("Billing")</c>.</param>
     /// <returns>The services.</returns>
-    /// <exception cref="ArgumentException">The name cannot be one.</exception>
+    /// <exception cref="ArgumentException">The name is not valid.</exception>
     public static IServiceCollection AddLeaderElection(
         this IServiceCollection services, string name, IConfiguration configuration)
     {

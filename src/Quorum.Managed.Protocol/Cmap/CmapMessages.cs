@@ -253,7 +253,7 @@ public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse
     {
         if (map is not (CmapMap.Configuration or CmapMap.Statistics))
         {
-            throw new ArgumentOutOfRangeException(nameof(map), map, "Not a map: Configuration or Statistics.");
+            throw new ArgumentOutOfRangeException(nameof(map), map, "The map must be Configuration or Statistics.");
         }
 
         Map = map;

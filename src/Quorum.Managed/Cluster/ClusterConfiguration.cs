@@ -13,13 +13,13 @@ internal sealed record ClusterConfiguration(
 {
     public const string NodeListPrefix = "nodelist.";
 
-    // Null unless it was asked for: only who explains quorum needs it.
+    // Null unless it was asked for, because only the explanation of quorum needs it.
     public VoteSettings? Settings { get; init; }
 
     // Whether corosync.conf has the messages between the nodes encrypted. Null unless it was asked for.
     public bool? IsEncrypted { get; init; }
 
-    // Each node has about a dozen. The limit keeps a service that never ends its list from being read forever.
+    // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
     private const int MostKeys = 65_536;
 
     private const string NodePrefix = NodeListPrefix + "node.";

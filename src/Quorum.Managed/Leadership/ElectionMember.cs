@@ -60,18 +60,18 @@ internal sealed class ElectionMember : IAsyncDisposable
         _candidateUntil = time.Now();
         _clock = memory.Recall(time.GetUtcNow(), time.Now());
         _rule = new ElectionRule(_clock);
-        // Takes the file's room in memory, so that a later write cannot fail.
+        // Write the file now, so that its memory is allocated and a later write cannot fail.
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
     }
 
-    // Why this process leaves nothing for the next one of its node; null if it does.
+    // Why this process cannot save the last fencing token for the next process of its node; null if it can.
     public IOException? MemoryProblem => _memory.Problem;
 
     public TimeSpan LeastLeft =>
         _lease.LeastLeft is { } least && least < ElectionRule.Longest ? least : ElectionRule.Longest;
 
-    // Whether the connection still stands.
+    // Whether the connection is still open.
     public bool IsRunning => !_running.IsCompleted && !_stop.IsCancellationRequested;
 
     // The others are told at once when this connection ends, and wait for ElectionRule.Longest from then. A starved
@@ -186,7 +186,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
         catch (Exception e) when (e is QuorumException or InvalidOperationException)
         {
-            // The others are told of the end of the connection.
+            // The other members then learn of it when the connection ends.
         }
 
         await DisposeAsync().ConfigureAwait(false);

@@ -51,8 +51,8 @@ internal sealed class MonitorConnection : IMonitorConnection
     // that has it keeps one.
     private bool? _keepsRecord;
 
-    // The new object disposes the first and the third. askForV1: asks a daemon whose connection is of model V0 whether
-    // it has V1 too; null if it was asked and has not.
+    // The new object disposes the connection and the records. askForV1: asks a daemon whose connection is of model V0
+    // whether it has V1 too; null if it was asked and has not.
     public MonitorConnection(
         QuorumConnection connection,
         MonitorIdentity monitor,
@@ -86,7 +86,7 @@ internal sealed class MonitorConnection : IMonitorConnection
                 await QuorumConnection.ConnectAsync(limited, cancellationToken).ConfigureAwait(false);
             activity?.SetTag("server.address", connection.Address.ToString());
 
-            // A cmap service that hangs may cost a part of the time only in which the daemon must answer.
+            // A cmap service that hangs may use up only a part of the time in which the daemon must answer.
             TimeSpan share = options.MaxStaleness / 4;
             DaemonRecords records = new(limited, share > ShortestRead ? share : ShortestRead);
             return new MonitorConnection(

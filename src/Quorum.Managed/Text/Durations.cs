@@ -16,7 +16,7 @@ internal static class Durations
         return (milliseconds >= 1 || (mayBeZero && milliseconds >= 0)) && milliseconds <= Longest.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new FormatException(
-                $"'{text}' is out of range: a duration is at least 1ms and at most {Longest.TotalHours:0}h.");
+                $"'{text}' is out of range: a duration must be between 1ms and {Longest.TotalHours:0}h.");
     }
 
     // Null if the text is not a duration. The caller checks the range.
