@@ -44,7 +44,8 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
             "the program crm_mon on this machine cannot answer in XML. Pacemaker 2.0.3 and later can",
         PacemakerOutcome.Silent => "Pacemaker does not answer on this node. 'crm_mon -1' shows why",
         PacemakerOutcome.OtherCluster =>
-            "Pacemaker's nodes are not those that corosync has reported. Compare 'crm_mon -1' and 'quorum nodes'",
+            "Pacemaker's nodes are not those that corosync has, or corosync did not report its nodes in time. Compare "
+            + "'crm_mon -1' and 'quorum nodes'",
         PacemakerOutcome.Answered => null,
     };
 
