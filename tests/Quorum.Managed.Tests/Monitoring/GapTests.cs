@@ -60,6 +60,19 @@ public sealed class GapTests
         Assert.That(waited, Is.InRange(expected, expected + TimeSpan.FromSeconds(0.7)));
     }
 
+    // The first answers were never proved, so a stall that ended before them has not been judged.
+    [Test]
+    public void A_stall_before_the_connect_counts_if_this_process_pauses_before_the_record_is_first_read()
+    {
+        _tokens = 0;
+        _stall = Stalled(TimeSpan.FromSeconds(1));
+        Connect();
+        Ask(look: false);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Ask(look: false);
+        AskInVain();
+    }
+
     // Such a record has no age. A token that comes round the ring shows that nobody excluded this node.
     [Test]
     public void A_stall_in_the_future_of_a_clock_that_was_set_back_is_doubted_until_the_token_comes()
