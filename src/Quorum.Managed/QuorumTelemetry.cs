@@ -106,8 +106,32 @@ public static class QuorumTelemetry
 
     internal static Activity? StartConnect(MonitorIdentity monitor) => Start(monitor, "connect");
 
-    internal static Activity? StartRequest(MonitorIdentity monitor, string operation) =>
-        Source.HasListeners() ? Start(monitor, operation) : null;
+    // Makes a span and a measurement of one request.
+    internal static async ValueTask<bool> MeasureAsync(
+        MonitorIdentity monitor,
+        string operation,
+        QuorumConnection connection,
+        Func<QuorumConnection, CancellationToken, ValueTask<bool>> request,
+        CancellationToken cancellationToken)
+    {
+        long start = Stopwatch.GetTimestamp();
+        Activity? activity = Source.HasListeners() ? Start(monitor, operation) : null;
+        Exception? error = null;
+        try
+        {
+            return await request(connection, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Fail(activity, error = e);
+            throw;
+        }
+        finally
+        {
+            RecordRequest(monitor, operation, Stopwatch.GetElapsedTime(start), error);
+            Stop(activity);
+        }
+    }
 
     internal static void Stop(Activity? activity)
     {
@@ -123,8 +147,7 @@ public static class QuorumTelemetry
         activity?.SetTag("error.type", ErrorType(error));
     }
 
-    internal static void RecordRequest(
-        MonitorIdentity monitor, string operation, TimeSpan elapsed, Exception? error)
+    private static void RecordRequest(MonitorIdentity monitor, string operation, TimeSpan elapsed, Exception? error)
     {
         if (!Requests.Enabled)
         {

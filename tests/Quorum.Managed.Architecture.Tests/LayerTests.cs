@@ -102,7 +102,7 @@ public sealed class LayerTests
     }
 
     [TestCaseSource(nameof(Projects))]
-    public void Only_libc_is_called_natively_and_only_by_the_transport_and_the_command(string project)
+    public void Only_libc_is_called_natively_and_only_by_the_transport_and_the_programs(string project)
     {
         using PEReader file = Open(project);
         MetadataReader metadata = file.GetMetadataReader();
@@ -112,7 +112,7 @@ public sealed class LayerTests
             .Select(method => method.GetImport())
             .Select(import => metadata.GetString(metadata.GetModuleReference(import.Module).Name))
             .Distinct();
-        Assert.That(imports, project is Ipc or Cli ? Is.EqualTo(new[] { "libc" }) : Is.Empty);
+        Assert.That(imports, project is Ipc or Cli or Programs ? Is.EqualTo(new[] { "libc" }) : Is.Empty);
     }
 
     [TestCaseSource(nameof(Projects))]

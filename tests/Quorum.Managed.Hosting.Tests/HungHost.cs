@@ -34,7 +34,7 @@ internal static class HungHost
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(3);
     private static readonly ManualResetEventSlim Never = new();
     private static Hang _hang;
-    private static IConfiguration _settings = null!;
+    private static ConfigurationManager _settings = null!;
 
     public static async Task Main(string[] args)
     {

@@ -31,8 +31,8 @@ internal static class WaitCommand
             limit.CancelAfter(daemon.GivenTimeout(result) ?? Timeout.InfiniteTimeSpan);
             try
             {
-                StatusReport report = StatusReport.Of(
-                    await WaitAsync(monitor, isQuiet ? static _ => { } : host.WriteError, limit.Token));
+                Action<string> say = !isQuiet ? host.WriteError : static _ => { };
+                StatusReport report = StatusReport.Of(await WaitAsync(monitor, say, limit.Token));
                 if (!isQuiet)
                 {
                     _ = host.TryWrite(writer => Write(writer, report, json), CommandHost.NoLimit);

@@ -50,7 +50,7 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)
         {
             Dispose();
-            IsInUse = e is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
+            IsInUse = (e as SocketException)?.SocketErrorCode == SocketError.AddressAlreadyInUse;
             // .NET reports a missing directory as an address that cannot be assigned.
             Problem = Path.GetDirectoryName(address.SocketPath) is { } folder && !Directory.Exists(folder)
                 ? $"there is no directory {folder}"

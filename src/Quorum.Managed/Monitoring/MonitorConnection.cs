@@ -166,25 +166,7 @@ internal sealed class MonitorConnection : IMonitorConnection
         return _connection.DisposeAsync();
     }
 
-    private async ValueTask<bool> MeasureAsync(
-        string operation, Func<QuorumConnection, CancellationToken, ValueTask<bool>> request, CancellationToken token)
-    {
-        long start = Stopwatch.GetTimestamp();
-        Activity? activity = QuorumTelemetry.StartRequest(_monitor, operation);
-        Exception? error = null;
-        try
-        {
-            return await request(_connection, token).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            QuorumTelemetry.Fail(activity, error = e);
-            throw;
-        }
-        finally
-        {
-            QuorumTelemetry.RecordRequest(_monitor, operation, Stopwatch.GetElapsedTime(start), error);
-            QuorumTelemetry.Stop(activity);
-        }
-    }
+    private ValueTask<bool> MeasureAsync(
+        string operation, Func<QuorumConnection, CancellationToken, ValueTask<bool>> request, CancellationToken token) =>
+        QuorumTelemetry.MeasureAsync(_monitor, operation, _connection, request, token);
 }
