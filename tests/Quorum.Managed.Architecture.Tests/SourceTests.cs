@@ -10,6 +10,9 @@ public sealed partial class SourceTests
     // The one file of all tests in which time may pass: it polls for what no event announces, up to a time limit.
     private const string BoundedWait = "tests/Quorum.Managed.TestSupport/Wait.cs";
 
+    // Its time is virtual.
+    private const string Simulated = "tests/Quorum.Managed.Simulation.Tests/Scheduling/Scheduler.cs";
+
     // A service that a page shows. It is no test.
     private const string Shown = "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs";
 
@@ -22,7 +25,7 @@ public sealed partial class SourceTests
             Repository.Sources("tests")
                 .Where(path => SleepCall().IsMatch(File.ReadAllText(path)))
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
-                .Where(path => path is not (BoundedWait or Shown))
+                .Where(path => path is not (BoundedWait or Simulated or Shown))
                 .Where(path => !path.StartsWith(Copied, StringComparison.Ordinal)),
             Is.Empty,
             "a test waits for the event itself, with a time limit");

@@ -1,0 +1,20 @@
+# New seeds of the simulation each night. See CONTRIBUTING.md: this has never run.
+name: Simulation
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  simulate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      # Each run has seeds of its own. The log of a failure has the command that replays it.
+      - run: tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000
+      - run: dotnet test tests/Quorum.Managed.Simulation.Tests -c Release --filter FullyQualifiedName~PlantedFaultTests

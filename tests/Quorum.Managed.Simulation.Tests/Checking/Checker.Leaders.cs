@@ -1,0 +1,128 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The promises about leaders: there is one at a time, and tokens grow. docs/leader.md.
+internal sealed partial class Checker
+{
+    private static readonly TimeSpan LongestTerm = TimeSpan.FromSeconds(2);
+
+    // Those that have acted, and have not ended by themselves. A process that was killed stays here.
+    private readonly List<Stint> _leaders = [];
+
+    // The highest token of a term that was elected on each machine since its start.
+    private readonly Dictionary<Machine, ulong> _tokenOfMachine = [];
+
+    private (UserProcess Process, ulong Token, LeaderSource Source)? _lastTerm;
+
+    // Until a clock drifts or is set, or the store has a token from the future. From then on the nodes' clocks can
+    // give a lower token if no running process and no file knows the highest one.
+    public bool AreClocksRight { get; set; } = true;
+
+    public Stint? Leader => _leaders.FindLast(static one => one is { ToldAt: null, Process.IsDead: false });
+
+    public void PoweredOff(Machine machine) => _tokenOfMachine.Remove(machine);
+
+    // Reads how long the term lasts, as a user would. Returns whether it does.
+    private bool ReadTerm(Stint stint)
+    {
+        (Moment asked, UserProcess process) = (Now, stint.Process);
+        TimeSpan? left = stint.Term!.Remaining;
+        if (left == TimeSpan.Zero || process.IsDead || stint.EndedAt is not null)
+        {
+            return false;
+        }
+
+        if (left is { } time)
+        {
+            Moment until = asked + process.Machine.TrueLength(time);
+            stint.PromisedUntil = Moment.Later(stint.PromisedUntil, until);
+            Require(time <= LongestTerm, $"{stint} is promised {time}");
+            Require(
+                until <= LeaseEnds(stint.Client),
+                $"the term of {process} ends {until - LeaseEnds(stint.Client)} later than a lease of its node can");
+            Require(
+                time > stint.Job.LeastGrace - Slack || stint.Lost.IsCancellationRequested
+                    || !HadTime(process.AwakeSince, stint.BeganAt, asked) || Now - asked > Slack,
+                $"{stint} has only {time} left, which is less than its grace, and was not told to stop");
+            if (until <= Now)
+            {
+                // The process was suspended within the call.
+                return true;
+            }
+        }
+
+        if (stint.Source is null)
+        {
+            stint.Source = left is null ? LeaderSource.Pacemaker : LeaderSource.Election;
+            _leaders.Add(stint);
+            CheckToken(stint, stint.Term.FencingToken, stint.Source.Value);
+        }
+
+        _leaders.ForEach(other => CheckApart(stint, other));
+        return true;
+    }
+
+    private static void CheckApart(Stint stint, Stint other)
+    {
+        if (other.Process == stint.Process && other.Term!.FencingToken == stint.Term!.FencingToken)
+        {
+            return;
+        }
+
+        // Pacemaker waits for the work, or has its node fenced. An elected leader has until the time that it was
+        // promised, even if it is killed, because its writes can still be under way. Only an election waits for those.
+        Require(
+            other.Source == LeaderSource.Pacemaker ? other.Process.IsDead
+                : other.PromisedUntil <= Now || (other.Process.IsDead && stint.Source == LeaderSource.Pacemaker),
+            $"there are two leaders: {stint.Process} and {other.Process}");
+        Require(
+            other.Process.IsDead || other.Process.AwakeSince > Now - other.Job.LeastGrace - Slack
+                || other.ToldAt <= Now - other.Job.LeastGrace + Slack,
+            $"{stint.Process} leads, and {other} has not had its grace");
+    }
+
+    private void CheckToken(Stint stint, ulong token, LeaderSource source)
+    {
+        UserProcess process = stint.Process;
+        if (_lastTerm == (process, token, source))
+        {
+            return;
+        }
+
+        Story.Tell($"{process} leads, with token ..{token % 1_000_000:D6}");
+        Require(token > process.TokenFloor, $"{process} leads with a token that the store has refused");
+        if (source == LeaderSource.Pacemaker)
+        {
+            // It may give the same token again to the same node.
+            Require(
+                _lastTerm is not (var last, var before, LeaderSource.Pacemaker) || token > before
+                    || (token == before && last.Node == process.Node),
+                $"the token of {process} is not higher than the one before");
+        }
+        else
+        {
+            ulong known = Math.Max(stint.Client.TokenHeard, process.TokenInFile);
+            Require(
+                token > (AreClocksRight && _lastTerm is (_, var before, LeaderSource.Election) ? before : known),
+                $"the token of {process} is not higher than one before");
+            NoteWitnesses(process, token);
+        }
+
+        _lastTerm = (process, token, source);
+        _takeover = _takeover?.From == process ? _takeover : null;
+    }
+
+    // A term begins only when the other candidates have got its claim. Its machine keeps the token in a file.
+    private void NoteWitnesses(UserProcess leader, ulong token)
+    {
+        _tokenOfMachine[leader.Machine] = Math.Max(TokenInFile(leader.Machine), token);
+        foreach (Client client in world.Processes.Select(static process => process.ElectionClient))
+        {
+            if (leader.ElectionClient.ClaimAudience.Contains((client, client.Joins)))
+            {
+                client.TokenHeard = Math.Max(client.TokenHeard, token);
+            }
+        }
+    }
+
+    public ulong TokenInFile(Machine machine) => _tokenOfMachine.GetValueOrDefault(machine);
+}

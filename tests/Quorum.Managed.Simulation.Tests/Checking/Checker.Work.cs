@@ -1,0 +1,220 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The promises about work: it is told in time and not without need, finished work runs once, and the library ends a
+// process only to keep it from acting beside another one.
+internal sealed partial class Checker
+{
+    private static readonly TimeSpan ExitDelay = TimeSpan.FromSeconds(1);
+
+    // LeaderElection.DisposeAsync waits this long at most.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    public bool MayAct(Stint stint) => stint.Job.Leads ? ReadTerm(stint) : ReadYes(stint.Process);
+
+    public void Begins(Stint stint)
+    {
+        Stint? last = stint.Job.Last;
+        Story.Tell($"{stint} begins");
+        Require(last is not { EndedAt: null }, $"{stint} runs twice at the same time");
+        Require(last is not { Ending: Ending.ClearlyFinished, HasCallEnded: false }, $"{stint} had finished");
+        Require(last is not { HasCallEnded: false } || stint.Job.Restarts, $"{stint} starts again without Restart");
+        Require(
+            stint.Job.Leads || Now < YesEnds(stint.Client) + Slack || stint.Process.AwakeSince > Now - Slack,
+            $"{stint} begins without a yes");
+        stint.Lost.UnsafeRegister(_ => Told(stint), null);
+        Cluster.Note(Occasion.WorkBegins, stint.Process.Node);
+    }
+
+    public void Ends(Stint stint)
+    {
+        Story.Tell($"{stint} {(stint.Ending == Ending.Told ? "ends" : "has finished")}");
+        _leaders.RemoveAll(leader => leader == stint && !stint.Process.IsDead);
+        NoteChange();
+        Cluster.Note(Occasion.WorkEnds, stint.Process.Node);
+    }
+
+    public void Resigns(UserProcess process)
+    {
+        Story.Tell($"{process} resigns");
+        foreach (Job job in process.Jobs.Where(static job => job.Leads))
+        {
+            job.Running?.ResignedAt ??= Now;
+        }
+    }
+
+    // The library starts a thread to tell work to stop.
+    public static void ReportedLate(Stint stint) =>
+        Require(!stint.Process.HasNewThreads, $"the refusal of an earlier token stops {stint}");
+
+    // The step must fit, at the least if it began at once.
+    public void WaitedForTime(Stint stint, Task waiting, Moment stepEnds)
+    {
+        Require(!waiting.IsFaulted, $"{stint} cannot wait for time: {waiting.Exception}");
+        Require(
+            !waiting.IsCompletedSuccessfully || stint.Source != LeaderSource.Election && stint.Job.Leads
+                || stepEnds <= LeaseEnds(stint.Client) + Slack,
+            $"{stint} begins a step that can outlast the lease");
+    }
+
+    // RunWhileQuorateAsync, RunWhileLeaderAsync or a background service has returned or thrown.
+    public void CallEnded(Job job, bool hasFinished, Exception? error)
+    {
+        (Stint? last, UserProcess process) = (job.Last, job.Process);
+        if (hasFinished || error is WorkException)
+        {
+            Require(
+                last is { HasCallEnded: false, EndedAt: not null, Ending: not Ending.Told },
+                $"{last} counts as finished, although it ended because its time had");
+        }
+        else if (error is TimeoutException)
+        {
+            Require(
+                last is { HasCallEnded: false } && !((last.EndedAt ?? Now) - last.ToldAt < job.LeastGrace - Slack
+                    && process.AwakeSince < last.ToldAt - Slack),
+                $"{last} is said to have outlived its grace, and has not");
+            last?.IsOverdue = true;
+        }
+        else
+        {
+            Require(error is null, $"a call of {process} fails: {error}");
+            Require(last is not { EndedAt: null } || process is HostedProcess, $"the call ends before {last}");
+        }
+
+        last?.HasCallEnded = true;
+    }
+
+    // The work must have outlived its grace, and either its right to act or the host's ShutdownTimeout.
+    public void EndedByLibrary(UserProcess process)
+    {
+        Require(
+            process.Jobs.Exists(job => job.Last is { } last && IsTooLate(last)), $"{process} is ended without need");
+
+        bool IsTooLate(Stint stint) => !(stint.EndedAt < Now - Slack)
+            && (process.AwakeSince > stint.BeganAt || Now - stint.ToldAt > stint.Job.LeastGrace + ExitDelay - Slack)
+            && (!WasCalm(process, stint.ToldAt ?? Now) || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
+    }
+
+    // The process may end now. If a connection closes while its join waits, corosync can keep a dead member forever.
+    public static void Disposed(UserProcess process) => Require(
+        !process.Sessions.Exists(static session =>
+            session is CpgSession { IsJoining: true } joining && Now - joining.JoinAskedAt < Patience - Slack)
+            || process.Jobs.Exists(static job => job.Last is { IsOverdue: true } or { EndedAt: null }),
+        $"{process} has disposed its election while a join waits");
+
+    // The process has lived on for a while after that. Work that has outlived its grace keeps its term.
+    public void LivesOn(UserProcess process, Moment disposedAt) => Require(
+        process.Sessions.Count == 0 || Moment.Later(Cluster.DisturbedUntil, process.WellSince) > disposedAt
+            || !Cluster.Daemons.All(static daemon => daemon.IsSteady)
+            || process.Jobs.Exists(job => job.Last is { } last && !(last.EndedAt <= disposedAt)),
+        $"{process} keeps a connection after its monitor and its election were disposed");
+
+    // Runs in the process, several times a second.
+    public void Audit(UserProcess process)
+    {
+        foreach (Job job in process.Jobs)
+        {
+            if (job.Last is { } stint)
+            {
+                CheckTold(stint);
+                CheckOverdue(stint);
+            }
+        }
+
+        if (process.ReadsState && process.StoppingSince is null)
+        {
+            _ = process.Monitor is not null && ReadYes(process);
+            process.Jobs.ForEach(static job => _ = job.Leads && job.Look());
+        }
+    }
+
+    private void Told(Stint stint)
+    {
+        UserProcess process = stint.Process;
+        stint.ToldAt = Now;
+        if (stint.EndedAt is null)
+        {
+            Story.Tell($"{stint} is told to stop");
+            Require(
+                !WasCalm(process, Now) || process.StoppingSince is not null
+                    || process.ResignedAt > stint.BeganAt - Slack
+                    || stint.Term?.FencingToken < world.HighestStoredToken,
+                $"{stint} is told to stop while all is well");
+            Cluster.Note(Occasion.WorkIsTold, process.Node);
+        }
+    }
+
+    private void CheckTold(Stint stint)
+    {
+        UserProcess process = stint.Process;
+        (Moment At, string Why) loss = LossOf(stint);
+        stint.Loss ??= loss.At < Now ? loss : null;
+        if (stint.Lost.IsCancellationRequested || (stint.EndedAt is not null && process.StoppingSince is not null))
+        {
+            return;
+        }
+
+        // What finished work has left running hears of a loss too, but has no grace.
+        bool stopsInTime = stint.EndedAt is null
+            && (stint.Source == LeaderSource.Election || stint.Job.QuorateOptions is { Strict: true });
+        Moment runs = Moment.Later(process.AwakeSince, stint.BeganAt);
+        Require(!HadTime(runs, loss.At, Now), $"{stint} is not told to stop, although {loss.Why}");
+        Require(
+            !stopsInTime || !HadTime(runs, LeaseEnds(stint.Client) - stint.Job.LeastGrace, Now),
+            $"{stint} is not told to stop, although less than its grace is left of any lease");
+        Require(
+            stint.ResignedAt is not { } resigned || !HadTime(runs, resigned, Now),
+            $"{stint} is not told to stop, although its process has resigned");
+        Require(
+            !stint.Job.Leads || stint.EndedAt is not { } ended || !HadTime(runs, ended, Now),
+            $"{stint} has ended, and its token is not cancelled");
+    }
+
+    // When the work loses its right to act at the latest, by what is known now.
+    private (Moment At, string Why) LossOf(Stint stint)
+    {
+        Client client = stint.Client;
+        if (stint.Source == LeaderSource.Election)
+        {
+            return (LeaseEnds(client), "every lease of its node has ended");
+        }
+
+        // A no has to be read, which takes a thread of the pool. The end of a time does not.
+        (Moment At, string Why) loss = (YesEnds(client), "corosync's last current yes is too old");
+        if (client.RefusedAt > stint.BeganAt && Moment.Later(client.RefusedAt, stint.Process.WellSince) is var read
+            && read < loss.At)
+        {
+            loss = (read, "corosync has said no, or has ended the connection");
+        }
+
+        return stint.Job.Leads ? stint.Source is null ? (Now + Patience, "") : loss
+            : stint.Process.MonitorOptions!.Assurance == QuorumAssurance.Leased && LeaseEnds(client) < loss.At
+                ? (LeaseEnds(client), "every lease of its node has ended")
+            : loss;
+    }
+
+    private void CheckOverdue(Stint stint)
+    {
+        UserProcess process = stint.Process;
+        if (stint is not { EndedAt: null, ToldAt: { } told })
+        {
+            return;
+        }
+
+        NoteChange();
+        Moment overdue = Moment.Later(process.WellSince, told) + WithDrift(stint.Job.MostGrace) + Slack;
+        if (process is not HostedProcess)
+        {
+            Require(Now < overdue || stint.HasCallEnded, $"{stint} outlives its grace without an exception");
+        }
+        else if (stint.Loss is var (lostAt, why))
+        {
+            Require(
+                Now < Moment.Later(overdue, lostAt) + ExitDelay + Slack,
+                $"{stint} has outlived its grace, {why}, and the library does not end the process");
+        }
+    }
+
+    // Whether nothing had happened for so long before that time, or has happened since, that could end a yes or a term.
+    private bool WasCalm(UserProcess process, Moment time) =>
+        time - Moment.Later(Cluster.DisturbedUntil, process.WellSince) > world.Setup.TimeToCalm && !Scheduler.IsBusy;
+}

@@ -1,0 +1,83 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// What a seed chooses before it begins: the cluster, the programs, and its own mix of faults. A seed that has only a
+// few kinds of faults and of work meets their combinations often.
+internal sealed class Setup
+{
+    // The lease allows for clocks whose rates differ by LeaseMargin / consensus, which is 1.3 % with seven nodes.
+    public const double MostDrift = 0.004;
+
+    public Setup()
+    {
+        int nodes = Chance.Of(2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, Chance.Of(1, 3, 3, 7));
+        Timing timing = Chance.OneIn(2) ? Timing.Default(nodes) : Timing.Of(Chance.Of(700, 1000, 1000, 2000, 3000));
+        Configuration = new Configuration(nodes, timing, OptionFor(nodes));
+        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(5)
+            ? Timing.Of((int)(timing.Token.TotalMilliseconds * Chance.Of(0.8, 1.25))) : timing;
+        (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
+        LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
+
+        HasElection = !Chance.OneIn(3);
+        Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
+            [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
+            [QuorumAssurance.Leased, QuorumAssurance.Live, QuorumAssurance.Live, QuorumAssurance.None]);
+        if (HasElection && Configuration.Option != VoteOption.NoProvider && (nodes == 2 || Chance.OneIn(6)))
+        {
+            PacemakerStart = nodes > 2 && Chance.OneIn(3) ? Chance.Seconds(5, 25) : TimeSpan.Zero;
+        }
+
+        Sources = PacemakerStart is null ? [LeaderSource.Automatic, LeaderSource.Election]
+            : PacemakerStart == TimeSpan.Zero ? [LeaderSource.Automatic, LeaderSource.Pacemaker]
+            : [LeaderSource.Automatic];
+        HasHosts = Chance.OneIn(6);
+        Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
+    }
+
+    public static QuorumMonitorOptions DefaultMonitor { get; } = new();
+
+    public Configuration Configuration { get; }
+
+    // The timeouts that a reload brings, and the longer of the two.
+    public Timing Reloaded { get; }
+
+    public Timing Longest { get; }
+
+    // What a lease has left just before it is renewed, at the least. A grace must be shorter.
+    public TimeSpan LeastLeaseLeft { get; }
+
+    public bool HasElection { get; }
+
+    // Of the programs' own monitors.
+    public QuorumAssurance[] Assurances { get; }
+
+    // Null if it never runs.
+    public TimeSpan? PacemakerStart { get; }
+
+    public LeaderSource[] Sources { get; }
+
+    public bool HasHosts { get; }
+
+    public Habit[] Habits { get; }
+
+    public bool CanHaveLeader => HasElection && Configuration.Option != VoteOption.NoProvider
+        && (Configuration.Nodes != 2 || PacemakerStart is not null);
+
+    // After this time no fault has effects that could end a yes or a term.
+    public TimeSpan TimeToCalm => Longest.Token + TimeSpan.FromSeconds(2.5);
+
+    // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
+    // election has waited for a leader that hangs.
+    public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9);
+
+    public override string ToString() =>
+        $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, option of votequorum: "
+        + $"{Configuration.Option}; monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
+        + $"hosts: {HasHosts}; work: {string.Join(' ', Habits.Distinct())}";
+
+    private static VoteOption OptionFor(int nodes) =>
+        Chance.OneIn(40) ? VoteOption.NoProvider
+        : nodes == 2 ? Chance.Of(VoteOption.TwoNode, VoteOption.TwoNode, VoteOption.Device)
+        : nodes == 4 ? Chance.Of(VoteOption.None, VoteOption.TieBreaker, VoteOption.UnequalVotes, VoteOption.Device)
+        : nodes > 1 && Chance.OneIn(4) ? Chance.Of(VoteOption.WaitForAll, VoteOption.LastManStanding)
+        : VoteOption.None;
+}

@@ -1,0 +1,67 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// What the daemon has told one monitor, or one election, over all of its connections. The checker judges by this, and
+// never by what the library believes.
+internal sealed class Client(UserProcess process)
+{
+    private readonly List<(Moment Until, Timing Timing)> _timings = [];
+
+    public UserProcess Process => process;
+
+    // Whether this is an election's, whose monitor renews its lease.
+    public bool IsElection { get; init; }
+
+    // When the last question was sent that was answered with yes while the newest node list had its quorum
+    // notification, and the ring of that notification.
+    public (Moment AskedAt, ulong Ring)? Yes { get; set; }
+
+    // The same, leaving out the answers of a daemon that the others had excluded while it was stalled.
+    public Moment? CurrentYesAskedAt { get; set; }
+
+    // When the daemon last said no or ended the connection, and whether it has said yes since.
+    public Moment? RefusedAt { get; set; }
+
+    public bool IsRefused { get; set; }
+
+    // The newest node list, and when it was sent.
+    public (Ring Ring, Moment At)? Listed { get; set; }
+
+    // The highest token of a term whose messages were sent to its present connection to the candidates' group.
+    public ulong TokenHeard { get; set; }
+
+    // How often it has joined that group, and who was in the group in its ring when it last claimed the lead.
+    public int Joins { get; set; }
+
+    public (Client Client, int Joins)[] ClaimAudience { get; set; } = [];
+
+    // The timeouts that it has read last, and since when they differ from those before.
+    public Timing? LastTiming => _timings.Count == 0 ? null : _timings[^1].Timing;
+
+    public Moment TimingChangedAt { get; private set; }
+
+    public void ForgetTimings() => _timings.Clear();
+
+    public void NoteTiming(Timing timing)
+    {
+        TimingChangedAt = (LastTiming ?? timing) != timing ? Scheduler.Now : TimingChangedAt;
+        _timings.RemoveAll(known => known.Timing == timing);
+        _timings.Add((Scheduler.Now, timing));
+    }
+
+    // The shortest and the longest consensus timeout that it has read, last or within this time.
+    public (TimeSpan Shortest, TimeSpan Longest) ConsensusWithin(TimeSpan time)
+    {
+        TimeSpan last = (LastTiming ?? process.Node.Timing).Consensus;
+        (TimeSpan shortest, TimeSpan longest) = (last, last);
+        foreach ((Moment until, Timing timing) in _timings)
+        {
+            if (Scheduler.Now - until < time)
+            {
+                shortest = timing.Consensus < shortest ? timing.Consensus : shortest;
+                longest = timing.Consensus > longest ? timing.Consensus : longest;
+            }
+        }
+
+        return (shortest, longest);
+    }
+}

@@ -1,0 +1,85 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// The totem timeouts, as corosync derives them from the token timeout.
+internal sealed record Timing(TimeSpan Token)
+{
+    public TimeSpan Consensus { get; } = Whole(Token * 1.2);
+
+    public TimeSpan Retransmit { get; } = Whole(Token / 4.2);
+
+    public TimeSpan Hold { get; } = Whole((Whole(Token / 4.2) * 0.8) - TimeSpan.FromMilliseconds(10));
+
+    public static Timing Default(int nodes) => Of(3000 + (650 * Math.Max(0, nodes - 2)));
+
+    public static Timing Of(int milliseconds) => new(TimeSpan.FromMilliseconds(milliseconds));
+
+    private static TimeSpan Whole(TimeSpan time) => TimeSpan.FromMilliseconds((long)time.TotalMilliseconds);
+}
+
+// One option of votequorum(5).
+internal enum VoteOption
+{
+    None,
+    TwoNode,
+    WaitForAll,
+    TieBreaker,
+    LastManStanding,
+
+    // The first node has two votes.
+    UnequalVotes,
+
+    // A quorum device with one vote, and the algorithm ffsplit.
+    Device,
+
+    // corosync.conf names no provider, so corosync always says quorate.
+    NoProvider,
+}
+
+// corosync.conf, the same on all nodes.
+internal sealed record Configuration(int Nodes, Timing Timing, VoteOption Option = VoteOption.None)
+{
+    public NodeSet All { get; } = NodeSet.Of(Enumerable.Range(1, Nodes));
+
+    public int AllVotes => VotesOf(All) + (Option == VoteOption.Device ? 1 : 0);
+
+    public int VotesOf(NodeSet nodes) => nodes.Count + (Option == VoteOption.UnequalVotes && nodes.Has(1) ? 1 : 0);
+
+    // Whether no other side of the cluster can say the same of itself.
+    public bool IsExclusive(NodeSet nodes) => 2 * VotesOf(nodes) > AllVotes
+        || (2 * VotesOf(nodes) == AllVotes && Option == VoteOption.TieBreaker && nodes.Has(1));
+
+    public Dictionary<string, CmapValue> KeysOf(int node, Timing timing)
+    {
+        Dictionary<string, CmapValue> keys = new(StringComparer.Ordinal)
+        {
+            ["nodelist.local_node_pos"] = CmapValue.Of((uint)node - 1),
+            ["runtime.config.totem.token"] = Milliseconds(timing.Token),
+            ["runtime.config.totem.consensus"] = Milliseconds(timing.Consensus),
+            ["runtime.config.totem.token_retransmit"] = Milliseconds(timing.Retransmit),
+            ["runtime.config.totem.hold"] = Milliseconds(timing.Hold),
+        };
+        foreach (NodeId id in All.Ids)
+        {
+            keys[$"nodelist.node.{id.Value - 1}.nodeid"] = CmapValue.Of(id.Value);
+        }
+
+        Add(VoteOption.TwoNode, "quorum.two_node", CmapValue.Of(1u));
+        Add(VoteOption.TieBreaker, "quorum.auto_tie_breaker", CmapValue.Of(1u));
+        Add(VoteOption.UnequalVotes, "nodelist.node.0.quorum_votes", CmapValue.Of(2u));
+        Add(VoteOption.Device, "quorum.device.model", CmapValue.Of("net"));
+        Add(VoteOption.Device, "quorum.device.votes", CmapValue.Of(1u));
+        return keys;
+
+        static CmapValue Milliseconds(TimeSpan time) => CmapValue.Of((uint)time.TotalMilliseconds);
+
+        void Add(VoteOption option, string key, CmapValue value)
+        {
+            if (Option == option)
+            {
+                keys[key] = value;
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Text;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cpg;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// A connection to the process groups: protocol-docs/cpg.md.
+internal sealed class CpgSession(Client client, Daemon daemon) : Session(client, daemon)
+{
+    private GroupMember? _self;
+    private bool _isIn;
+    private bool _hasLeft;
+
+    // The group whose messages it gets.
+    public string? Group => _isIn && !_hasLeft ? _self?.Group : null;
+
+    // If a connection closes now, real corosync can keep its process as a member forever.
+    public bool IsJoining => _self is not null && !_isIn && !HasEnded;
+
+    public Moment JoinAskedAt { get; private set; }
+
+    public void TellRing()
+    {
+        Ring ring = Daemon.Totem.Ring;
+        Tell(to => new CpgRingEvent(ring.Id, ring.Members.Ids).WriteTo(to));
+    }
+
+    public void TellChange(GroupMember[] left, GroupMember[] joined, CpgReason reason)
+    {
+        if (_self is not { } self)
+        {
+            return;
+        }
+
+        bool isFirst = !_isIn && joined.Contains(self);
+        _isIn |= isFirst;
+        (CpgMember[] gone, CpgMember[] come) = (Of(left), Of(joined));
+        if (_isIn && gone.Length + come.Length > 0)
+        {
+            Tell(to => new CpgChangedEvent(Name(self), Daemon.Groups.MembersOf(self.Group), gone, come).WriteTo(to));
+        }
+
+        if (isFirst)
+        {
+            TellRing();
+        }
+
+        CpgMember[] Of(GroupMember[] members) =>
+            [.. members.Where(member => member.Group == self.Group).Select(member => member.With(reason))];
+    }
+
+    protected override int Answer(int id, ReadOnlySpan<byte> request, Span<byte> answer)
+    {
+        if (id == CpgMulticastRequest.Id)
+        {
+            Multicast(_self!.Value, CpgMulticastRequest.Read(request).Message.ToArray());
+            return -1;
+        }
+
+        return id == CpgLocalGetRequest.Id
+            ? new CpgLocalGetResponse(CorosyncError.Ok, new NodeId((uint)Daemon.Node.Id)).WriteTo(answer)
+            : id == CpgMembershipRequest.Id ? new CpgMembershipResponse(
+                CorosyncError.Ok, Daemon.Groups.MembersOf(CpgMembershipRequest.Read(request).Group)).WriteTo(answer)
+            : id == CpgJoinRequest.Id
+                ? new StatusResponse(CpgJoinRequest.ResponseId, Join(CpgJoinRequest.Read(request))).WriteTo(answer)
+            : id == CpgLeaveRequest.Id
+                ? new StatusResponse(CpgLeaveRequest.ResponseId, Leave(CpgReason.Leave)).WriteTo(answer)
+            : new StatusResponse(CpgFinalizeRequest.ResponseId, CorosyncError.Ok).WriteTo(answer);
+    }
+
+    protected override void OnEnded()
+    {
+        if (_self is { } self && !_hasLeft)
+        {
+            Daemon.Groups.Leave(self, CpgReason.ProcessDown);
+        }
+    }
+
+    private static byte[] Name(GroupMember member) => Encoding.UTF8.GetBytes(member.Group);
+
+    private CorosyncError Join(CpgJoinRequest request)
+    {
+        (_self, JoinAskedAt) = (new GroupMember(request.Group, Daemon.Node.Id, request.ProcessId), Scheduler.Now);
+        if (request.Group == UserProcess.Candidates)
+        {
+            (Client.TokenHeard, Client.Joins) = (0, Client.Joins + 1);
+        }
+
+        Daemon.Groups.Join(_self.Value);
+        Daemon.Node.Cluster.Note(Occasion.JoinAsked, Daemon.Node);
+        return CorosyncError.Ok;
+    }
+
+    private CorosyncError Leave(CpgReason reason)
+    {
+        if (_self is not { } self || _hasLeft || !_isIn)
+        {
+            return IsJoining ? CorosyncError.Busy : CorosyncError.NotExist;
+        }
+
+        _hasLeft = true;
+        Daemon.Groups.Leave(self, reason);
+        return CorosyncError.Ok;
+    }
+
+    private void Multicast(GroupMember sender, byte[] message) => Daemon.Totem.Send(daemon =>
+    {
+        if (daemon == Daemon && ElectionMessage.Read(message) is { Word: ElectionWord.Claim })
+        {
+            Client.ClaimAudience =
+            [
+                .. daemon.RingMates.SelectMany(static mate => mate.Sessions).OfType<CpgSession>()
+                    .Where(session => session.Group == sender.Group)
+                    .Select(static session => (session.Client, session.Client.Joins)),
+            ];
+        }
+
+        foreach (Session session in daemon.Sessions)
+        {
+            if (session is CpgSession receiver && receiver.Group == sender.Group)
+            {
+                NodeId node = new((uint)sender.Node);
+                receiver.Tell(to => new CpgMessageEvent(Name(sender), node, sender.Process, message).WriteTo(to));
+            }
+        }
+    });
+}

@@ -1,0 +1,229 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// One run of corosync on a node: its services, its clients, and what a stall does to them.
+internal sealed class Daemon
+{
+    // More packets do not fit into the sockets of a daemon that is stalled.
+    private const int MostWaiting = 30;
+
+    private static readonly TimeSpan AgeInterval = TimeSpan.FromSeconds(1.5);
+
+    private readonly List<Packet> _waitingPackets = [];
+    private readonly List<Action> _waitingTimers = [];
+    private readonly Alarm _ageAlarm;
+    private ulong _age;
+    private (DateTimeOffset End, TimeSpan Length)? _recordedStall;
+    private bool _isStalled;
+    private bool _isSuspended;
+    private bool _hasEnded;
+
+    public Daemon(Node node)
+    {
+        Node = node;
+        Keys = node.Cluster.Configuration.KeysOf(node.Id, node.Timing);
+        Totem = new Totem(this, node);
+        Votes = new VoteQuorum(this);
+        Groups = new Groups(this);
+        _ageAlarm = new Alarm(this, WriteAge);
+        _ageAlarm.Set(AgeInterval);
+    }
+
+    public Node Node { get; }
+
+    public Totem Totem { get; }
+
+    public VoteQuorum Votes { get; }
+
+    public Groups Groups { get; }
+
+    // The configuration map of cmap.
+    public Dictionary<string, CmapValue> Keys { get; }
+
+    public List<Session> Sessions { get; } = [];
+
+    // The daemons that are in its ring, with itself.
+    public IEnumerable<Daemon> RingMates => Node.Cluster.Daemons.Where(daemon => daemon.Totem.Ring == Totem.Ring);
+
+    public bool IsSteady => Runs && IsListening && !IsSynchronising && Totem.IsOperational;
+
+    public bool Runs => !_isStalled && !_hasEnded;
+
+    // A daemon that starts, or is shut down, lets no client in.
+    public bool IsListening { get; private set; }
+
+    // From a new ring until its services have synchronised. Requests are held back meanwhile.
+    public bool IsSynchronising { get; private set; }
+
+    public Moment SlowUntil { get; set; }
+
+    // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
+    public (Ring Ring, Moment WokeAt)? Outdated { get; private set; }
+
+    public void WhenAwake(Action action)
+    {
+        if (Runs)
+        {
+            action();
+        }
+        else
+        {
+            _waitingTimers.Add(action);
+        }
+    }
+
+    public void Receive(Packet packet)
+    {
+        if (Runs && _waitingPackets.Count == 0)
+        {
+            Totem.Receive(packet);
+        }
+        else if (!_isSuspended && _waitingPackets.Count < MostWaiting)
+        {
+            _waitingPackets.Add(packet);
+        }
+    }
+
+    public void Kill()
+    {
+        (_hasEnded, Node.Daemon) = (true, null);
+        Array.ForEach([.. Sessions], static session => session.End());
+    }
+
+    // Its clients see the end some time before the other nodes do.
+    public void ShutDown()
+    {
+        IsListening = false;
+        Array.ForEach([.. Sessions], static session => session.End());
+        Scheduler.After(Chance.Milliseconds(67, 212), () => WhenAwake(() =>
+        {
+            Totem.SayGoodbye();
+            Kill();
+        }));
+    }
+
+    // isSuspended: the whole machine sleeps, so that the daemon's clock stands still too.
+    public void Stall(TimeSpan time, bool isSuspended = false)
+    {
+        (_isStalled, _isSuspended) = (true, isSuspended);
+        Scheduler.After(time, () => Wake(time));
+    }
+
+    public void Reload()
+    {
+        foreach ((string key, CmapValue value) in Node.Cluster.Configuration.KeysOf(Node.Id, Node.Timing))
+        {
+            Keys[key] = value;
+        }
+    }
+
+    // Null deletes the key.
+    public void SetKey(string key, string? text)
+    {
+        Keys.Remove(key);
+        if (text is not null)
+        {
+            Keys[key] = CmapValue.Of(text);
+        }
+
+        Each<CmapSession>(session => session.TellChange(key));
+    }
+
+    public CmapValue? Statistic(string key) => key switch
+    {
+        "stats.srp.orf_token_rx" => CmapValue.Of(Totem.Counters.Tokens),
+        "stats.srp.gather_entered" => CmapValue.Of(Totem.Counters.Gathers),
+        "stats.srp.commit_entered" => CmapValue.Of(Totem.Counters.Commits),
+        "stats.srp.operational_entered" => CmapValue.Of(Totem.Counters.Rings),
+        "stats.srp.time_since_token_last_received" => CmapValue.Of(_age),
+        "stats.schedmiss.0.timestamp" when _recordedStall is { } stall =>
+            CmapValue.Of((ulong)stall.End.ToUnixTimeMilliseconds()),
+        "stats.schedmiss.0.delay" when _recordedStall is { } stall =>
+            CmapValue.FromBytes(CmapValueType.F32, BitConverter.GetBytes((float)stall.Length.TotalMilliseconds)),
+        _ => default(CmapValue?),
+    };
+
+    public void BeginSynchronisation(NodeSet joined, NodeSet left)
+    {
+        IsSynchronising = true;
+        Node.Cluster.Disturb();
+        Groups.NoteLeft(left);
+        Votes.RingEntered(joined, left);
+    }
+
+    // The message with which the lowest node of a ring ends the synchronisation on all.
+    public Action<Daemon> EndOfSynchronisation()
+    {
+        GroupMember[] processes = [.. RingMates.SelectMany(static member => member.Groups.Local)];
+        bool wasAnyQuorate = RingMates.Any(static member => member.Votes.IsQuorate);
+        return daemon => daemon.EndSynchronisation(processes, wasAnyQuorate);
+    }
+
+    public void Each<T>(Action<T> action)
+        where T : Session => Array.ForEach([.. Sessions.OfType<T>()], action);
+
+    private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate)
+    {
+        IsListening |= Votes.Ring is null;
+        IsSynchronising = false;
+        Node.Cluster.Disturb();
+        Groups.Synchronise(processes);
+        Votes.Synchronise(wasAnyQuorate);
+        Each<Session>(static session => session.Serve());
+    }
+
+    private void Wake(TimeSpan stall)
+    {
+        if (_hasEnded)
+        {
+            return;
+        }
+
+        // It first answers the clients that have waited. Its record of the stall, and its packets, come after that.
+        TimeSpan busy = Chance.Milliseconds(0, Chance.Of(5, 89));
+        TimeSpan token = Node.Timing.Token;
+        if (!_isSuspended && stall > token * Chance.Between(0.47, 0.8))
+        {
+            Scheduler.After(busy, () => _recordedStall = (Node.Machine.WallClock, stall));
+        }
+
+        Ring own = Totem.Ring;
+        if (stall > token + Node.Timing.Consensus && Node.Cluster.Rings.Exists(ring =>
+            ring.Sequence > own.Sequence && !ring.Members.Has(Node.Id) && own.Members - ring.Members != own.Members))
+        {
+            Outdated = (own, Scheduler.Now);
+        }
+
+        // Mostly the timers run first. Otherwise a token that has waited counts as new.
+        Action[] timers = [.. _waitingTimers];
+        _waitingTimers.Clear();
+        _isStalled = _isSuspended = false;
+        if (Chance.OneIn(2))
+        {
+            Each<Session>(static session => session.Serve());
+        }
+
+        if (Chance.OneIn(5))
+        {
+            TakeWaitingPackets();
+        }
+
+        Array.ForEach(timers, static ring => ring());
+        Scheduler.After(busy, () => WhenAwake(TakeWaitingPackets));
+        Each<Session>(static session => session.Serve());
+    }
+
+    private void TakeWaitingPackets()
+    {
+        Packet[] packets = [.. _waitingPackets];
+        _waitingPackets.Clear();
+        Array.ForEach(packets, Totem.Receive);
+    }
+
+    private void WriteAge()
+    {
+        _age = (ulong)(Node.Machine.Awake - Totem.FreshTokenAt).TotalMilliseconds;
+        _ageAlarm.Set(AgeInterval + Chance.Milliseconds(0, 2));
+    }
+}

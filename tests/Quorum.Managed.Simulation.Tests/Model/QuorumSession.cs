@@ -1,0 +1,107 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// A connection to the quorum service: protocol-docs/quorum-messages.md. It notes in its client what it has said.
+internal sealed class QuorumSession(Client client, Daemon daemon) : Session(client, daemon)
+{
+    private bool _tracks;
+    private Moment? _firstAnswerAt;
+
+    // The rings of the last node list and of the last quorum notification that the client has read.
+    private ulong _readList;
+    private ulong _readQuorum;
+
+    // The same two were equal before the last event that it has read, and may not have looked at yet.
+    private bool _wasConsistent;
+    private (Moment At, ulong Ring)? _question;
+
+    public void TellNodes(NodeSet joined, NodeSet left)
+    {
+        Ring ring = Daemon.Totem.Ring;
+        if (_tracks)
+        {
+            Client.Listed = (ring, Scheduler.Now);
+            Tell(
+                to => new NodeListChangedEvent(ring.Id, ring.Members.Ids, joined.Ids, left.Ids).WriteTo(to),
+                () => _readList = ring.Sequence);
+            if (left.Count > 0 && Daemon.Node.Cluster.Configuration.Option == VoteOption.Device)
+            {
+                Refuse();
+            }
+        }
+    }
+
+    public void TellQuorum()
+    {
+        Ring ring = Daemon.Votes.Ring!;
+        if (_tracks)
+        {
+            Tell(
+                to => new QuorumChangedEvent(Daemon.Votes.IsQuorate, ring.Id, ring.Members.Ids).WriteTo(to),
+                () => _readQuorum = ring.Sequence);
+            Client.IsRefused = false;
+            if (!Daemon.Votes.IsQuorate)
+            {
+                Refuse();
+            }
+        }
+    }
+
+    protected override int Answer(int id, ReadOnlySpan<byte> request, Span<byte> answer)
+    {
+        if (id == QuorumRequestIds.GetQuorate)
+        {
+            NoteAnswer();
+            return new GetQuorateResponse(CorosyncError.Ok, Daemon.Votes.IsQuorate).WriteTo(answer);
+        }
+
+        if (id == QuorumRequestIds.TrackStart)
+        {
+            _tracks = true;
+            Client.ForgetTimings();
+            TellNodes(default, default);
+            TellQuorum();
+            return new StatusResponse(QuorumResponseIds.TrackStart, CorosyncError.Ok).WriteTo(answer);
+        }
+
+        QuorumType type =
+            Daemon.Node.Cluster.Configuration.Option == VoteOption.NoProvider ? QuorumType.Free : QuorumType.Set;
+        return new QuorumTypeResponse(QuorumResponseIds.ModelGetType, CorosyncError.Ok, type).WriteTo(answer);
+    }
+
+    protected override void OnSent()
+    {
+        Scheduler.IsLeaseStep |= Client.IsElection;
+        _question = _wasConsistent || _readList == _readQuorum ? (Scheduler.Now, _readQuorum) : null;
+    }
+
+    protected override void OnLookForEvent() => _wasConsistent = _readList == _readQuorum;
+
+    protected override void OnEnded()
+    {
+        if (_tracks)
+        {
+            Refuse();
+        }
+    }
+
+    private void Refuse() => (Client.RefusedAt, Client.IsRefused) = (Scheduler.Now, true);
+
+    private void NoteAnswer()
+    {
+        _firstAnswerAt ??= Scheduler.Now;
+        if (Daemon.Votes.IsQuorate && _question is { } question)
+        {
+            Client.Yes = question;
+
+            // A monitor that connects after a stall knows it only from the record. It overlooks the stall if that is
+            // older than corosync's timeouts, or if the wall clock was set since.
+            Node node = Daemon.Node;
+            bool isOutdated = Daemon.Outdated is var (ring, wokeAt) && ring == Daemon.Totem.Ring
+                && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
+                && !(node.Machine.WallClockSetAt > wokeAt && _firstAnswerAt >= wokeAt);
+            Client.CurrentYesAskedAt = isOutdated ? Client.CurrentYesAskedAt : question.At;
+        }
+    }
+}

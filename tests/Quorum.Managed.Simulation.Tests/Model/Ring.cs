@@ -1,0 +1,52 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// A ring, from the moment at which its lowest node proposes it. Not every ring is finished.
+internal sealed class Ring(ulong sequence, NodeSet members)
+{
+    private readonly Moment[] _passedAt = new Moment[10];
+
+    public ulong Sequence => sequence;
+
+    public NodeSet Members => members;
+
+    public RingId Id => new(new NodeId((uint)members.Lowest), sequence);
+
+    // How long its members need to finish it, if nothing is lost.
+    public TimeSpan TimeToCommit { get; } = Chance.Milliseconds(0, Chance.Of(20, 80));
+
+    // The nodes that have finished it.
+    public NodeSet Entered { get; set; }
+
+    // Its messages in their agreed order. Each is what it does to a daemon that delivers it.
+    public List<Action<Daemon>> Messages { get; } = [];
+
+    // The ring from which each member came, and how many of that ring's messages it had.
+    public Dictionary<int, (Ring Ring, int Delivered)> Origins { get; } = [];
+
+    // Every member has passed on its token at this time or later. No lease of this ring may count from a later time.
+    public Moment WholeAt { get; private set; }
+
+    public void NotePassed(int node)
+    {
+        _passedAt[node] = Scheduler.Now;
+        WholeAt = _passedAt[members.After(node)];
+    }
+
+    public override string ToString() => $"ring {sequence} of {members}";
+}
+
+internal abstract record Packet(int Sender);
+
+// Hop counts from the proposal of the ring, so a copy has the same. Messages: how many the ring has had.
+internal sealed record Token(int Sender, Ring Ring, int Hop, int Messages) : Packet(Sender);
+
+// What a node that forms a ring knows: whom it has heard of, and whom it has given up.
+internal sealed record Join(int Sender, ulong Sequence, NodeSet Known, NodeSet Failed) : Packet(Sender);
+
+// The lowest node of a ring looks for other rings.
+internal sealed record MergeDetect(int Sender) : Packet(Sender);
+
+// A node has something to send, so the lowest one must not hold the token.
+internal sealed record ReleaseToken(int Sender, Ring Ring) : Packet(Sender);

@@ -1,0 +1,240 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+internal delegate int MessageWriter(Span<byte> destination);
+
+// A connection to a service, in place of the socket and its three rings. The messages have their real bytes.
+internal abstract class Session(Client client, Daemon daemon) : IpcTransport
+{
+    private const int NoAnswer = -1;
+
+    private static readonly byte[] Scratch = new byte[1 << 16];
+
+    private readonly Queue<byte[]> _requests = new();
+    private readonly Queue<(byte[] Message, Action? Taken)> _events = new();
+    private readonly List<TaskCompletionSource> _waiting = [];
+    private byte[] _answer = new byte[512];
+    private int _answerLength = NoAnswer;
+    private bool _isClosed;
+    private bool _isLeaseWaiting;
+
+    // A connection that is made while the daemon synchronises is answered at once.
+    private readonly Ring? _notHeldIn = daemon.IsSynchronising ? daemon.Totem.Ring : null;
+
+    public Client Client => client;
+
+    public Daemon Daemon => daemon;
+
+    public bool HasEnded { get; private set; }
+
+    public override SafeHandle PollHandle => throw new NotSupportedException();
+
+    public override bool HasTakenRequests => _requests.Count == 0;
+
+    private bool IsServed =>
+        daemon.Runs && (!daemon.IsSynchronising || (_notHeldIn == daemon.Totem.Ring && this is not CpgSession));
+
+    public static async ValueTask<IpcConnection> ConnectAsync(
+        IpcConnectionOptions options, Deadline deadline, CancellationToken cancellationToken)
+    {
+        Client client = ((UserProcess)Scheduler.Current!).ClientAt(options.SharedMemoryDirectory);
+        Node node = client.Process.Node;
+        IpcAddress address = IpcAddress.Abstract($"process-{client.Process.Number}");
+        do
+        {
+            TimeSpan time = Chance.Milliseconds(1, node.Daemon is { Runs: false } ? 50 : 8);
+            await Scheduler.DelayAsync(time, cancellationToken);
+            if (node.Daemon is not { IsListening: true } || client.Process.IsDead)
+            {
+                throw ConnectErrors.CannotConnect(address, new SocketException((int)SocketError.ConnectionRefused));
+            }
+
+            if (!node.Daemon.Runs && deadline.IsPast)
+            {
+                throw ConnectErrors.HandshakeTimedOut(address, options.ConnectTimeout);
+            }
+        }
+        while (node.Daemon is not { Runs: true, IsListening: true } || client.Process.IsDead);
+
+        Session session = Path.GetFileName(options.Addresses[0].Value) switch
+        {
+            "cmap" => new CmapSession(client, node.Daemon),
+            "cpg" => new CpgSession(client, node.Daemon),
+            _ => new QuorumSession(client, node.Daemon),
+        };
+        node.Daemon.Sessions.Add(session);
+        client.Process.Sessions.Add(session);
+
+        // The daemon is in another PID namespace, because all simulated processes have the same id.
+        return new IpcConnection(session, address, null, new PeerCredentials(0, 0, 0), new ConnectResponse
+        {
+            ConnectionType = IpcConnectionType.SharedMemory,
+            MaxMessageSize = WireLimits.CpgMaxMessageSize,
+        });
+    }
+
+    public override bool TrySend(ReadOnlySpan<byte> request) => TrySendAll(request) > 0;
+
+    public override int TrySendAll(ReadOnlySpan<byte> requests)
+    {
+        ThrowIfGone(IpcStage.Request);
+        if (_requests.Count > 0 || _answerLength != NoAnswer)
+        {
+            Verdict.Violate($"{client.Process} sends a request while another one is in flight, which freezes corosync");
+        }
+
+        bool isSlow = Scheduler.Now < daemon.SlowUntil;
+        bool isAtOnce = IsServed && !isSlow && !(Scheduler.IsBusy && Chance.OneIn(200));
+        for (int start = 0, size; start < requests.Length; start += size)
+        {
+            ReadOnlySpan<byte> request = requests.Slice(start, size = RequestHeader.Read(requests[start..]).Size);
+            OnSent();
+            if (isAtOnce)
+            {
+                Take(request);
+            }
+            else
+            {
+                _requests.Enqueue(request.ToArray());
+            }
+        }
+
+        if (!isAtOnce)
+        {
+            Scheduler.After(Chance.Milliseconds(0, isSlow ? Chance.Of(30, 300, 700) : 2), Serve);
+        }
+
+        return requests.Length;
+    }
+
+    public override int TryReceive(Span<byte> response)
+    {
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+        int length = _answerLength;
+        _answerLength = NoAnswer;
+        _answer.AsSpan(0, Math.Clamp(length, 0, response.Length)).CopyTo(response);
+        return length;
+    }
+
+    public override int TryReceiveEvent(Span<byte> message)
+    {
+        OnLookForEvent();
+        if (_isClosed || !_events.TryDequeue(out (byte[] Message, Action? Taken) next))
+        {
+            ThrowIfGone(IpcStage.Event);
+            return NoAnswer;
+        }
+
+        next.Taken?.Invoke();
+        next.Message.AsSpan(0, Math.Min(next.Message.Length, message.Length)).CopyTo(message);
+        return next.Message.Length;
+    }
+
+    public override async ValueTask WaitForEventAsync(CancellationToken cancellationToken)
+    {
+        if (_events.Count == 0 && !HasEnded)
+        {
+            TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiting.Add(arrived);
+            _isLeaseWaiting = Scheduler.IsLeaseStep;
+            await using CancellationTokenRegistration stop =
+                cancellationToken.UnsafeRegister(_ => arrived.TrySetCanceled(cancellationToken), null);
+            await arrived.Task;
+        }
+    }
+
+    public override void ThrowIfGone(IpcStage stage)
+    {
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+        if (HasEnded)
+        {
+            throw IpcErrors.Gone(stage);
+        }
+    }
+
+    public override void WaitForResponse(TimeSpan time)
+    {
+    }
+
+    public override void SpinForResponse()
+    {
+    }
+
+    public override bool WaitForEvent(TimeSpan time, SafeHandle? other) => throw new NotSupportedException();
+
+    public override void Break() => End();
+
+    public override void Close()
+    {
+        _isClosed = true;
+        client.Process.Sessions.Remove(this);
+        End();
+    }
+
+    // The connection ends, at either side.
+    public void End()
+    {
+        if (!HasEnded)
+        {
+            HasEnded = true;
+            daemon.Sessions.Remove(this);
+            OnEnded();
+            Wake();
+        }
+    }
+
+    public void Serve()
+    {
+        while (!HasEnded && IsServed && _requests.TryDequeue(out byte[]? request))
+        {
+            Take(request);
+        }
+    }
+
+    // Returns the length of the answer, or -1 for a request that has none.
+    protected abstract int Answer(int id, ReadOnlySpan<byte> request, Span<byte> answer);
+
+    protected virtual void OnSent()
+    {
+    }
+
+    protected virtual void OnLookForEvent()
+    {
+    }
+
+    protected virtual void OnEnded()
+    {
+    }
+
+    // taken: runs when the client reads the event.
+    protected void Tell(MessageWriter message, Action? taken = null)
+    {
+        Span<byte> bytes = stackalloc byte[2048];
+        _events.Enqueue((bytes[..message(bytes)].ToArray(), taken));
+        Wake();
+    }
+
+    private void Take(ReadOnlySpan<byte> request)
+    {
+        _answerLength = Answer(RequestHeader.Read(request).Id, request, Scratch);
+        _answer = _answerLength > _answer.Length ? new byte[_answerLength] : _answer;
+        Scratch.AsSpan(0, Math.Max(0, _answerLength)).CopyTo(_answer);
+    }
+
+    private void Wake()
+    {
+        foreach (TaskCompletionSource arrived in _waiting)
+        {
+            Action wake = () => arrived.TrySetResult();
+            Scheduler.Add(
+                Chance.Milliseconds(0, 0.2),
+                new Step(client.Process, wake, Runner.Pool) { IsLeaseStep = _isLeaseWaiting });
+        }
+
+        _waiting.Clear();
+    }
+}

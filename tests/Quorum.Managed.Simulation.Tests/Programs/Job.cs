@@ -1,0 +1,252 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// How a piece of work behaves, as people write it.
+internal enum Habit
+{
+    HeedsToken,
+
+    // Needs most of its grace to end, and three seconds for its batch when the program is stopped.
+    EndsSlowly,
+
+    // Outlives its grace.
+    Hangs,
+
+    // Answers the cancellation with an exception of its own, as SqlClient does.
+    FailsWhenCancelled,
+
+    // Ends when it sees no time left, or no yes, whatever its token says.
+    Polls,
+
+    // Waits before each step until there is time for it.
+    WaitsForTime,
+
+    // Hears only now that the store has refused a write of its last term.
+    ReportsLate,
+
+    // These three do so after some seconds.
+    Returns,
+    Throws,
+    Resigns,
+}
+
+internal enum Ending
+{
+    // The work has seen its token cancelled, or the end of its term or of the yes.
+    Told,
+
+    // By itself, while the library may just have been about to tell it.
+    Finished,
+
+    // By itself, beyond doubt.
+    ClearlyFinished,
+}
+
+internal sealed class WorkException() : Exception("The work fails.");
+
+// One piece of work of a process, with the options under which it runs.
+internal sealed class Job
+{
+    public Job(UserProcess process, bool leads)
+    {
+        (Process, Leads) = (process, leads);
+        Setup setup = process.World.Setup;
+        Restarts = process is HostedProcess || !Chance.OneIn(8);
+        TimeSpan fitting = Min(setup.LeastLeaseLeft, TimeSpan.FromSeconds(2)) * Chance.Between(0.3, 0.6);
+        if (leads)
+        {
+            LeaderOptions = new() { Grace = Chance.OneIn(3) ? fitting : null, Restart = Restarts };
+            LeastGrace = LeaderOptions.Grace ?? Min(setup.LeastLeaseLeft / 2, TimeSpan.FromSeconds(1));
+            MostGrace = LeaderOptions.Grace ?? TimeSpan.FromSeconds(setup.PacemakerStart is null ? 1 : 5);
+        }
+        else
+        {
+            bool isStrict = process.MonitorOptions!.Assurance == QuorumAssurance.Leased && !Chance.OneIn(3);
+            LeastGrace = MostGrace = isStrict ? fitting : Chance.Seconds(0.5, 2);
+            QuorateOptions = new() { Strict = isStrict, Grace = LeastGrace, Restart = Restarts };
+        }
+
+        static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    }
+
+    public UserProcess Process { get; }
+
+    public bool Leads { get; }
+
+    public bool Restarts { get; }
+
+    public RunWhileLeaderOptions? LeaderOptions { get; }
+
+    public RunWhileQuorateOptions? QuorateOptions { get; }
+
+    // The default of an election depends on the timeouts, and on who chooses the leader.
+    public TimeSpan LeastGrace { get; }
+
+    public TimeSpan MostGrace { get; }
+
+    // The present or last run of the work.
+    public Stint? Last { get; private set; }
+
+    public Stint? Running => Last is { EndedAt: null } ? Last : null;
+
+    private World World => Process.World;
+
+    // Ends early, and without an exception, if the token is cancelled.
+    public static ConfiguredTaskAwaitable PauseAsync(TimeSpan time, CancellationToken token) =>
+        Scheduler.DelayAsync(time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    // What running work does before each write. Returns whether it may write.
+    public bool Look() => Running is { } stint && World.Checker.MayAct(stint);
+
+    public async Task WorkAsync(Leadership? term, CancellationToken lost)
+    {
+        Stint stint = new(this, term, lost);
+        World.Checker.Begins(stint);
+        (Leadership? before, Last) = (Last?.Term, stint);
+        Habit habit = Chance.Of(World.Setup.Habits);
+        if (habit == Habit.ReportsLate && before?.FencingToken < term?.FencingToken && !Process.HasNewThreads)
+        {
+            Scheduler.IsAtomic = true;
+            before.TokenRefused(term.FencingToken);
+            Checker.ReportedLate(stint);
+        }
+
+        try
+        {
+            if (await StepsAsync(stint, habit))
+            {
+                // From here to the library's judgement nothing may come between, or the ending would be in doubt.
+                Scheduler.IsAtomic = true;
+                bool isTold = !Look() || lost.IsCancellationRequested;
+                bool mayBeTold = Scheduler.Depth > 0 || Process.HasNewThreads || Process.StoppingSince is not null;
+                stint.Ending = isTold ? Ending.Told : mayBeTold ? Ending.Finished : Ending.ClearlyFinished;
+                if (habit == Habit.Throws)
+                {
+                    throw new WorkException();
+                }
+            }
+            else if (habit != Habit.Polls)
+            {
+                await WindDownAsync(World.HasWhims ? habit : Habit.HeedsToken);
+            }
+        }
+        finally
+        {
+            stint.EndedAt = Scheduler.Now;
+            World.Checker.Ends(stint);
+        }
+    }
+
+    // Returns whether the work is done.
+    private async Task<bool> StepsAsync(Stint stint, Habit habit)
+    {
+        (Leadership? term, CancellationToken lost) = (stint.Term, stint.Lost);
+        Moment whimAt = Scheduler.Now + Chance.Seconds(0, Chance.Of(0.2, 8, 20));
+        TimeSpan interval = Chance.Milliseconds(60, 250);
+        while (!lost.IsCancellationRequested)
+        {
+            if (habit == Habit.WaitsForTime && !await WaitForTimeAsync(stint))
+            {
+                break;
+            }
+
+            if (!Look() && habit == Habit.Polls)
+            {
+                break;
+            }
+
+            if (term is not null && !World.Store(term.FencingToken))
+            {
+                Process.ReportRefusal(term, World.HighestStoredToken);
+            }
+
+            if (Scheduler.Now > whimAt && World.HasWhims && habit is Habit.Returns or Habit.Throws or Habit.Resigns)
+            {
+                if (habit != Habit.Resigns || term is null)
+                {
+                    return true;
+                }
+
+                Process.Resign();
+            }
+
+            await PauseAsync(interval, lost);
+        }
+
+        return false;
+    }
+
+    private async Task<bool> WaitForTimeAsync(Stint stint)
+    {
+        if (!Leads && Process.MonitorOptions!.Assurance != QuorumAssurance.Leased)
+        {
+            return true;
+        }
+
+        (TimeSpan step, Moment began) = (LeastGrace < World.Setup.LeastLeaseLeft ? LeastGrace : default, Scheduler.Now);
+        Task waiting = stint.Term?.WaitForTimeAsync(step) ?? Process.Monitor!.WaitForLeaseAsync(step, stint.Lost);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        World.Checker.WaitedForTime(stint, waiting, began + step);
+        return waiting.IsCompletedSuccessfully;
+    }
+
+    private async Task WindDownAsync(Habit habit)
+    {
+        await PauseAsync(
+            habit switch
+            {
+                Habit.EndsSlowly when Process.StoppingSince is not null => TimeSpan.FromSeconds(3),
+                Habit.EndsSlowly => LeastGrace * Chance.Between(0.4, 0.8),
+                Habit.Hangs => MostGrace + Chance.Seconds(0, Chance.Of(1, 12)),
+                _ => Chance.Milliseconds(0, 20),
+            },
+            CancellationToken.None);
+        if (habit == Habit.FailsWhenCancelled)
+        {
+            throw new WorkException();
+        }
+    }
+}
+
+// One run of a piece of work, from its start to its end, and what the checker notes of it.
+internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
+{
+    public Job Job => job;
+
+    public UserProcess Process => job.Process;
+
+    public Client Client => job.Leads ? Process.ElectionClient : Process.MonitorClient;
+
+    public Leadership? Term => term;
+
+    public CancellationToken Lost => lost;
+
+    public Moment BeganAt { get; } = Scheduler.Now;
+
+    public Moment? ToldAt { get; set; }
+
+    public Moment? EndedAt { get; set; }
+
+    public Ending Ending { get; set; }
+
+    // Whether the call that ran it has returned or thrown.
+    public bool HasCallEnded { get; set; }
+
+    // Whether that was a TimeoutException.
+    public bool IsOverdue { get; set; }
+
+    // Who has chosen this leader; null before it has acted.
+    public LeaderSource? Source { get; set; }
+
+    // The library has said that nobody else leads before this.
+    public Moment PromisedUntil { get; set; }
+
+    // Since when it has had no right to act, as far as the checker knows, and why.
+    public (Moment At, string Why)? Loss { get; set; }
+
+    // When its process resigned.
+    public Moment? ResignedAt { get; set; }
+
+    public override string ToString() => $"the {(job.Leads ? "leader's " : "")}work of {Process}";
+}

@@ -1,0 +1,65 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// A program without a host. It calls RunWhileQuorateAsync and RunWhileLeaderAsync itself, and calls them again when the
+// work has finished.
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Its source owns nothing.")]
+internal sealed class PlainProcess(World world, Node node, int number) : UserProcess(world, node, number)
+{
+    private readonly CancellationTokenSource _stop = new();
+
+    protected override async Task RunProgramAsync()
+    {
+        Use(
+            MonitorOptions is null ? null : new QuorumMonitor(MonitorOptions),
+            ElectionOptions is null ? null : new LeaderElection(ElectionName, ElectionOptions));
+        Monitor?.Start();
+        if (Monitor is not null)
+        {
+            Jobs.Add(new Job(this, leads: false));
+        }
+
+        // Several calls at a time share one term.
+        for (int calls = Election is null ? 0 : Chance.Of(1, 1, 2); calls > 0; calls--)
+        {
+            Jobs.Add(new Job(this, leads: true));
+        }
+
+        await Task.WhenAll(Jobs.Select(CallAsync));
+        await (Election?.DisposeAsync() ?? default);
+        await (Monitor?.DisposeAsync() ?? default);
+        Checker.Disposed(this);
+        if (Chance.OneIn(6))
+        {
+            // A candidate whose term has lapsed stays in its group for a second.
+            Moment disposedAt = Scheduler.Now;
+            await Job.PauseAsync(TimeSpan.FromSeconds(1.5), default);
+            World.Checker.LivesOn(this, disposedAt);
+        }
+    }
+
+    protected override void Stop()
+    {
+        base.Stop();
+        _stop.Cancel();
+    }
+
+    private async Task CallAsync(Job job)
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            Task<bool> call = job.Leads
+                ? Election!.RunWhileLeaderAsync(job.WorkAsync, job.LeaderOptions, _stop.Token)
+                : Monitor!.RunWhileQuorateAsync(lost => job.WorkAsync(null, lost), job.QuorateOptions, _stop.Token);
+            await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Exception? error = call.Exception?.InnerException;
+            World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && call.Result, error);
+            if (error is not (null or WorkException))
+            {
+                Story.Tell($"{this} stops, because of: {error.Message}");
+                Stop();
+            }
+
+            await Job.PauseAsync(Chance.Seconds(0, Chance.Of(0, 1.5)), _stop.Token);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// The program behind tests/simulate.sh. The tests start it too, because it takes over the thread pool of its process.
+internal static class Command
+{
+    private const string Usage = """
+        Usage: tests/simulate.sh FIRST COUNT [--plant FAULT]
+
+        Runs COUNT seeds from FIRST on, on all processors, and exits with 1 after a violation.
+        With a COUNT of 1 it tells the seed's story in any case.
+        --plant switches on a fault of Planted/faults.txt, and stops at the first seed that finds it.
+        """;
+
+    // Later ones get one line each.
+    private const int MostStories = 1;
+
+    private static int Main(string[] arguments)
+    {
+        if (arguments is [Worker.Argument])
+        {
+            Worker.Serve();
+            return 0;
+        }
+
+        if (arguments is [Recording.Argument, var file])
+        {
+            Recording.PlayOnModel(file);
+            return 0;
+        }
+
+        if (arguments is not ([_, _] or [_, _, "--plant", _])
+            || !int.TryParse(arguments[0], NumberStyles.None, CultureInfo.InvariantCulture, out int first)
+            || !int.TryParse(arguments[1], NumberStyles.None, CultureInfo.InvariantCulture, out int count)
+            || count == 0 || first > int.MaxValue - count)
+        {
+            Console.Error.WriteLine(Usage);
+            return arguments is ["--help" or "-h"] ? 0 : 2;
+        }
+
+        string? planted = arguments.ElementAtOrDefault(3);
+        if (planted is not null && !Planted.Applied.Contains(planted))
+        {
+            Console.Error.WriteLine(
+                $"There is no planted fault '{planted}'. These fit: {string.Join(' ', Planted.Applied)}");
+            return 2;
+        }
+
+        return Run(first, count, planted);
+    }
+
+    private static int Run(int first, int count, string? planted)
+    {
+        using Campaign campaign = new();
+        long reportedAt = Environment.TickCount64;
+        Total total = new();
+        foreach (Outcome outcome in campaign.Run(Enumerable.Range(first, count), planted))
+        {
+            total.Add(outcome);
+            if (count == 1 || (outcome.Violation is not null && total.Violations <= MostStories))
+            {
+                Console.WriteLine(Campaign.Tell(outcome.Seed, planted));
+            }
+
+            if (outcome.Violation is { } violation)
+            {
+                Console.WriteLine($"Seed {outcome.Seed}: {violation}");
+                string plant = planted is null ? "" : $" --plant {planted}";
+                Console.WriteLine($"    To replay it: tests/simulate.sh {outcome.Seed} 1{plant}");
+                if (planted is not null)
+                {
+                    break;
+                }
+            }
+
+            if (Environment.TickCount64 - reportedAt > 10_000)
+            {
+                reportedAt = Environment.TickCount64;
+                Console.Error.WriteLine(
+                    $"{total.Seeds} of {count} seeds so far: {total.Faults} faults, {total.Violations} violations");
+            }
+        }
+
+        Console.WriteLine(total);
+        return total.Violations == 0 ? 0 : 1;
+    }
+}
+
+// The sum of outcomes, in the order of their seeds.
+internal sealed class Total
+{
+    private ulong _hash;
+
+    public int Seeds { get; private set; }
+
+    public long Faults { get; private set; }
+
+    public int Violations { get; private set; }
+
+    public void Add(Outcome outcome)
+    {
+        Seeds++;
+        Faults += outcome.Faults;
+        Violations += outcome.Violation is null ? 0 : 1;
+        _hash = Chance.Mix(_hash + outcome.Hash);
+    }
+
+    public override string ToString() => $"{Seeds} seeds, {Faults} faults, {Violations} violations, hash {_hash:x16}";
+}

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Runtime.InteropServices;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// A process that runs seeds, one after the other. It gets a line for each, and answers with a line.
+internal sealed class Worker : IDisposable
+{
+    public const string Argument = "--worker";
+
+    // A seed takes a fraction of a second of processor time. One that takes this much loops without reading a clock.
+    private static readonly TimeSpan LongestSeed = TimeSpan.FromSeconds(60);
+
+    private readonly Queue<(int Seed, string Line)> _asked = new();
+    private Process? _process;
+
+    // Starts this assembly with the .NET that runs now.
+    public static Process StartProgram(params string[] arguments)
+    {
+        string dotnet = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../../dotnet");
+        return Process.Start(new ProcessStartInfo(dotnet, [typeof(Worker).Assembly.Location, .. arguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+    }
+
+    // The worker's own side.
+    public static void Serve()
+    {
+        TimeSpan began = default;
+        new System.Threading.Thread(() =>
+        {
+            while (Environment.CpuUsage.TotalTime - began < LongestSeed)
+            {
+                System.Threading.Thread.CurrentThread.Join(TimeSpan.FromSeconds(1));
+            }
+
+            Environment.Exit(1);
+        })
+        { IsBackground = true }.Start();
+        while (Console.ReadLine()?.Split('\t') is [var seed, var planted, var tells])
+        {
+            (began, Planted.Fault) = (Environment.CpuUsage.TotalTime, planted);
+            Outcome outcome = World.Run(int.Parse(seed, CultureInfo.InvariantCulture));
+            string story = tells.Length > 0 ? string.Join('\n', Story.Lines) : "";
+            Console.WriteLine($"{outcome.Faults}\t{outcome.Hash}\t{outcome.Violation}\t{story}".Replace('\n', '\f'));
+        }
+    }
+
+    public void Ask(int seed, string? planted, bool tells = false)
+    {
+        _asked.Enqueue((seed, $"{seed}\t{planted}\t{(tells ? "tell" : "")}"));
+        if (_process is null)
+        {
+            Start();
+        }
+        else
+        {
+            Send(_asked.Last().Line);
+        }
+    }
+
+    public Outcome TakeOutcome()
+    {
+        int seed = _asked.Dequeue().Seed;
+        string? line = _process!.StandardOutput.ReadLine()?.Replace('\f', '\n');
+        if (line?.Split('\t', 4) is [var faults, var hash, var violation, var story])
+        {
+            return new Outcome(
+                seed,
+                int.Parse(faults, CultureInfo.InvariantCulture),
+                ulong.Parse(hash, CultureInfo.InvariantCulture),
+                violation.Length == 0 ? null : violation,
+                story);
+        }
+
+        Dispose();
+        Start();
+        return new Outcome(seed, 0, 0, "the simulation has crashed, or a step has never ended");
+    }
+
+    public void Dispose()
+    {
+        _process?.Kill();
+        _process?.WaitForExit();
+        _process?.Dispose();
+        _process = null;
+    }
+
+    private void Start()
+    {
+        _process = StartProgram(Argument);
+        Array.ForEach([.. _asked], asked => Send(asked.Line));
+    }
+
+    private void Send(string line)
+    {
+        try
+        {
+            _process!.StandardInput.WriteLine(line);
+        }
+        catch (IOException)
+        {
+            // It has crashed. TakeOutcome starts the next one.
+        }
+    }
+}

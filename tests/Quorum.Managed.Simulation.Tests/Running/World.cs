@@ -1,0 +1,159 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The outcome of one seed. Violation is null if all promises were kept.
+internal sealed record Outcome(int Seed, int Faults, ulong Hash, string? Violation, string? Story = null);
+
+// Everything of one run: the cluster, the programs with their service manager, the store that leaders write to, and
+// the checker.
+internal sealed class World
+{
+    private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(15);
+
+    private int _lastNumber;
+    private bool _isStopping;
+
+    private World()
+    {
+        Story.Tell(Setup.ToString());
+        Cluster = new Cluster(Setup.Configuration);
+        Checker = new Checker(this);
+        Pacemaker = new Pacemaker(this);
+        if (Setup.PacemakerStart is { } start)
+        {
+            Scheduler.After(start, Pacemaker.Run);
+        }
+    }
+
+    public Setup Setup { get; } = new();
+
+    public Cluster Cluster { get; }
+
+    public Checker Checker { get; }
+
+    public Pacemaker Pacemaker { get; }
+
+    // Those that live.
+    public List<UserProcess> Processes { get; } = [];
+
+    // Whether work shows its habits. Otherwise it only heeds its token.
+    public bool HasWhims { get; set; }
+
+    public ulong HighestStoredToken { get; private set; }
+
+    public static void Begin(int seed)
+    {
+        Scheduler.Reset();
+        Chance.Begin(seed);
+        Story.Begin();
+        Verdict.Begin();
+    }
+
+    public static Outcome Run(int seed)
+    {
+        Begin(seed);
+        long timers = Runtime.RealTimers;
+        World world = new();
+        Faults faults = new(world);
+        Task plot = new Plot(world, faults).RunAsync();
+        world.Watch(plot);
+        world.Checker.Watch();
+        while (!plot.IsCompleted && !Scheduler.IsStopped)
+        {
+            try
+            {
+                Scheduler.RunUntil(Scheduler.Now + TimeSpan.FromSeconds(0.2));
+            }
+            catch (Exception e)
+            {
+                Scheduler.Reset();
+                Verdict.Violate($"an exception is not handled: {e}");
+            }
+
+            if (Runtime.RealTimers > timers)
+            {
+                Verdict.Violate("the library has set a real timer: give the wait a TimeProvider");
+            }
+
+            if (Scheduler.Now - default(Moment) > LongestRun)
+            {
+                Verdict.Violate("the cluster never comes to rest");
+            }
+        }
+
+        return new Outcome(seed, faults.Count, Scheduler.Hash, Verdict.Violation);
+    }
+
+    // An exception that nobody expects is a violation.
+    public void Watch(Task task) => task.ContinueWith(
+        static failed => Verdict.Violate(failed.Exception!.InnerException!.ToString()),
+        CancellationToken.None,
+        TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
+
+    // A write with this fencing token. Returns whether the store takes it.
+    public bool Store(ulong token) => token == (HighestStoredToken = Math.Max(HighestStoredToken, token));
+
+    // One program on each node, and sometimes a second one on the same node.
+    public void StartPrograms()
+    {
+        Node[] nodes = Chance.OneIn(4) ? [.. Cluster.Nodes, Chance.Of(Cluster.Nodes)] : Cluster.Nodes;
+        Array.ForEach(nodes, node => StartLater(node, Chance.Seconds(0, 0.3)));
+    }
+
+    public void StopPrograms()
+    {
+        Story.Tell("all processes get SIGTERM, and are not started again");
+        _isStopping = true;
+        Checker.NoteChange();
+        Processes.ForEach(static process => process.Terminate());
+    }
+
+    public void Ended(UserProcess process)
+    {
+        Processes.Remove(process);
+        StartLater(process.Node, Chance.Seconds(0.01, Chance.Of(0.1, 2)));
+    }
+
+    // Returns what switches it on again.
+    public Action PowerOff(Node node)
+    {
+        if (!node.IsOn)
+        {
+            return static () => { };
+        }
+
+        Processes.FindAll(process => process.Node == node).ForEach(static process => process.Kill());
+        node.Daemon?.Kill();
+        node.IsOn = false;
+        Checker.PoweredOff(node.Machine);
+        Cluster.Disturb();
+        return () =>
+        {
+            node.IsOn = true;
+            node.Machine.Boot();
+            node.StartDaemon();
+        };
+    }
+
+    private void StartLater(Node node, TimeSpan time)
+    {
+        Checker.NoteChange(time);
+        Scheduler.After(time, () =>
+        {
+            if (!node.IsOn || node.Machine.IsAsleep)
+            {
+                StartLater(node, TimeSpan.FromSeconds(0.3));
+            }
+            else if (!_isStopping)
+            {
+                UserProcess process = Setup.HasHosts && !Chance.OneIn(3)
+                    ? new HostedProcess(this, node, ++_lastNumber)
+                    : new PlainProcess(this, node, ++_lastNumber);
+                Story.Tell($"{process} starts{(process is HostedProcess ? " in a host" : "")}"
+                    + (process.MonitorOptions is { } monitor ? $", with a monitor that is {monitor.Assurance}" : ""));
+                Processes.Add(process);
+                process.Start();
+            }
+        });
+    }
+}

@@ -1,0 +1,65 @@
+// What the library asks of the kernel. These types take the place of the library's own.
+using Microsoft.Win32.SafeHandles;
+using Quorum.Managed.Ipc.Interop;
+using Quorum.Managed.Simulation.Tests;
+
+namespace Quorum.Managed;
+
+internal static class BootClock
+{
+    public static long? Read()
+    {
+        Scheduler.Point();
+        return Scheduler.Current!.Machine.Uptime.Ticks * TimeSpan.NanosecondsPerTick;
+    }
+
+    public static long? ReadSuspended() => Scheduler.Current!.Machine.Suspended.Ticks * TimeSpan.NanosecondsPerTick;
+}
+
+// Its timers need no thread of the pool.
+internal static class ExpiryThread
+{
+    public static ITimer Create(TimeProvider time, Action expire) => new Timer(expire, Runner.Thread);
+}
+
+internal static class ThisProcess
+{
+    public static void End(string why) => ((UserProcess)Scheduler.Current!).EndByLibrary();
+}
+
+// There is one file on each machine, the election's, and it belongs to root.
+// plant.sh gives this class to ElectionMemory in place of FileCalls and RandomAccess.
+internal static class MachineFile
+{
+    private const int OwnerMayWrite = 0x1a4;
+
+    public static int OpenDirectory(SafeFileHandle? parent, string name, out SafeFileHandle directory) =>
+        OpenFile(parent, name, out directory);
+
+    public static int OpenFile(SafeFileHandle? directory, string name, out SafeFileHandle file, bool canWrite = true)
+    {
+        file = new SafeFileHandle(-1, ownsHandle: false);
+        return 0;
+    }
+
+    public static int Status(SafeFileHandle file, out FileStatus status)
+    {
+        status = new FileStatus((int)FileType.Regular | OwnerMayWrite, 0, 1);
+        return 0;
+    }
+
+    public static int Read(SafeFileHandle file, Span<byte> bytes, long offset)
+    {
+        byte[] content = Scheduler.Current!.Machine.File;
+        content.CopyTo(bytes);
+        return content.Length;
+    }
+
+    public static void Write(SafeFileHandle file, byte[] bytes, long offset)
+    {
+        if (Scheduler.Current is { IsDead: false } process)
+        {
+            process.Machine.File = bytes;
+        }
+    }
+}

@@ -1,0 +1,49 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The clocks and the memory of a node. Scheduler.Now is the true time, which no process can read.
+internal sealed class Machine
+{
+    private static readonly DateTimeOffset Beginning = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private Moment _since;
+    private Moment _wakesAt;
+    private TimeSpan _uptimeThen = Chance.Seconds(20, 100_000);
+    private DateTimeOffset _wallClockThen = Beginning;
+
+    // Of all clocks, against the true time.
+    public double Rate { get; private set; } = 1;
+
+    // CLOCK_BOOTTIME.
+    public TimeSpan Uptime => _uptimeThen + Elapsed;
+
+    // CLOCK_MONOTONIC.
+    public TimeSpan Awake => Uptime - Suspended;
+
+    public DateTimeOffset WallClock => _wallClockThen + Elapsed;
+
+    public Moment WallClockSetAt { get; private set; }
+
+    // CLOCK_BOOTTIME minus CLOCK_MONOTONIC.
+    public TimeSpan Suspended { get; private set; }
+
+    public bool IsAsleep => Scheduler.Now < _wakesAt;
+
+    // The election's file in /dev/shm.
+    public byte[] File { get; set; } = [];
+
+    public static DateTimeOffset TrueWallClock => Beginning.AddTicks(Scheduler.Now.Ticks);
+
+    private TimeSpan Elapsed => new((long)((Scheduler.Now - _since).Ticks * Rate));
+
+    public TimeSpan TrueLength(TimeSpan time) => new((long)(time.Ticks / Rate));
+
+    public void SetRate(double rate) =>
+        (_uptimeThen, _wallClockThen, _since, Rate) = (Uptime, WallClock, Scheduler.Now, rate);
+
+    public void MoveWallClock(TimeSpan by) => (_wallClockThen, WallClockSetAt) = (_wallClockThen + by, Scheduler.Now);
+
+    // Nothing on it may read a clock before it wakes.
+    public void Sleep(TimeSpan time) => (Suspended, _wakesAt) = (Suspended + (time * Rate), Scheduler.Now + time);
+
+    public void Boot() => (_uptimeThen, Suspended, File) = (Chance.Seconds(20, 30) - Elapsed, default, []);
+}

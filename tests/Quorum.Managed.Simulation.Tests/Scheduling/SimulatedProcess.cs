@@ -1,0 +1,98 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// A process as the scheduler sees it: when its threads may run.
+internal class SimulatedProcess(int number, Machine machine)
+{
+    private readonly List<Step> _threads = [];
+    private Moment _pausedUntil;
+    private Moment _starvedUntil;
+    private Moment _leaseGoesOnUntil;
+    private (TimeSpan Time, bool SparesLease, Action? Then)? _wantedPause;
+
+    public int Number => number;
+
+    public Machine Machine => machine;
+
+    public bool IsDead { get; protected set; }
+
+    // Until the next interruption: Scheduler.Point.
+    public int PointsLeft { get; set; } = 100;
+
+    // The locks that its threads hold.
+    public List<Lock> Locks { get; } = [];
+
+    // Since then, or from then on, its threads run.
+    public Moment AwakeSince => _pausedUntil;
+
+    // The same for its thread pool.
+    public Moment WellSince => Moment.Later(_pausedUntil, _starvedUntil);
+
+    public bool HasNewThreads => _threads.Exists(static thread => thread.Work is not null);
+
+    public void Post(Action action, Runner runner = Runner.Pool, TimeSpan delay = default) =>
+        Scheduler.Add(delay, new Step(this, action, runner));
+
+    public void StartThread(Action run)
+    {
+        _threads.RemoveAll(static thread => thread.Work is null);
+        _threads.Add(Scheduler.Add(Chance.Milliseconds(0.1, 1), new Step(this, run, Runner.Thread)));
+
+        // The library starts a thread when something ends, and that is where its races are.
+        PointsLeft = Math.Min(PointsLeft, Chance.Below(20));
+    }
+
+    // For a thread that spins until another one has done something.
+    public void RunNewThread() => Scheduler.Run(
+        _threads.Find(static thread => thread.Work is not null)
+        ?? throw new InvalidOperationException("A thread spins, and no other one will end its wait."));
+
+    // Between two steps.
+    public void Pause(TimeSpan time) =>
+        (_pausedUntil, _leaseGoesOnUntil) = (Moment.Later(_pausedUntil, Scheduler.Now + time), default);
+
+    // Within one of its next steps. then: what else happens at that moment.
+    // sparesLease: only a thread that holds a lock stands still, and all others but those of the election's lease.
+    public void PauseSoon(TimeSpan time, bool sparesLease = false, Action? then = null) =>
+        (_wantedPause, PointsLeft) = ((time, sparesLease, then), Chance.Below(Chance.Of(4, 16, 64)));
+
+    public void ForgetWantedPause() => _wantedPause = null;
+
+    public void Starve(TimeSpan time) => _starvedUntil = Moment.Later(_starvedUntil, Scheduler.Now + time);
+
+    // When a step that is due can run; null if it can now.
+    public Moment? Postpone(Step step)
+    {
+        Moment now = Scheduler.Now;
+        TimeSpan slept = machine.Suspended - step.Suspended;
+        step.Suspended = machine.Suspended;
+        Moment free = step.Runner == Runner.Thread ? AwakeSince : WellSince;
+        return step.Runner == Runner.Timer && slept > TimeSpan.Zero ? now + slept
+            : free > now && !(step.IsLeaseStep && now < _leaseGoesOnUntil) ? free
+            : null;
+    }
+
+    // For how long the present thread stands still. No other thread of this process may need a lock that it holds,
+    // because that thread would have to block.
+    public TimeSpan Interrupt()
+    {
+        if (_wantedPause is var (time, sparesLease, then) && Scheduler.Depth == 0)
+        {
+            if (sparesLease && (Locks.Count == 0 || Scheduler.IsLeaseStep || Locks.Exists(static one => one.IsOfLease)))
+            {
+                PointsLeft = Chance.Below(8);
+                return TimeSpan.Zero;
+            }
+
+            Story.Tell($"{this} stands still within a step");
+            Pause(time);
+            (_wantedPause, _leaseGoesOnUntil) = (null, sparesLease ? _pausedUntil : default);
+            Scheduler.After(TimeSpan.Zero, () => then?.Invoke());
+            return _pausedUntil - Scheduler.Now;
+        }
+
+        PointsLeft = Chance.Below(600);
+        return Locks.Count > 0 ? TimeSpan.Zero
+            : Scheduler.IsBusy && Chance.OneIn(50) ? Chance.Milliseconds(0, 30)
+            : Chance.Milliseconds(0, 1);
+    }
+}
