@@ -134,7 +134,7 @@ internal sealed class Faults(World world)
                 return Until(time, null, $"corosync on {node} answers slowly");
             case Fault.PowerOff when node.IsOn:
                 return Until(time + TimeSpan.FromSeconds(1), world.PowerOff(node), $"{node} is off");
-            case Fault.MachineSleeps when daemon is not null:
+            case Fault.MachineSleeps when daemon is not null && processes.All(static one => one.Interrupted == 0):
                 node.Machine.Sleep(time);
                 daemon.Stall(time, isSuspended: true);
                 Array.ForEach(processes, process => process.Pause(time));

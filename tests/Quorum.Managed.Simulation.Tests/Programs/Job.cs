@@ -119,7 +119,7 @@ internal sealed class Job
                 // From here to the library's judgement nothing may come between, or the ending would be in doubt.
                 Scheduler.IsAtomic = true;
                 bool isTold = !Look() || lost.IsCancellationRequested;
-                bool mayBeTold = Scheduler.Depth > 0 || Process.HasNewThreads || Process.StoppingSince is not null;
+                bool mayBeTold = Process.Interrupted > 0 || Process.HasNewThreads || Process.StoppingSince is not null;
                 stint.Ending = isTold ? Ending.Told : mayBeTold ? Ending.Finished : Ending.ClearlyFinished;
                 if (habit == Habit.Throws)
                 {

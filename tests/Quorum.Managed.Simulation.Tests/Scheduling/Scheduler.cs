@@ -109,16 +109,9 @@ internal static class Scheduler
             && !ExecutionContext.IsFlowSuppressed())
         {
             TimeSpan time = process.Interrupt();
-            Depth++;
+            (Depth, process.Interrupted) = (Depth + 1, process.Interrupted + 1);
             RunUntil(Now + time);
-
-            // A fault can have suspended the process meanwhile.
-            while (!IsStopped && !process.IsDead && process.AwakeSince > Now)
-            {
-                RunUntil(process.AwakeSince);
-            }
-
-            Depth--;
+            (Depth, process.Interrupted) = (Depth - 1, process.Interrupted - 1);
         }
     }
 

@@ -18,6 +18,9 @@ internal class SimulatedProcess(int number, Machine machine)
     // Until the next interruption: Scheduler.Point.
     public int PointsLeft { get; set; } = 100;
 
+    // How many of its steps are interrupted.
+    public int Interrupted { get; set; }
+
     // The locks that its threads hold.
     public List<Lock> Locks { get; } = [];
 
