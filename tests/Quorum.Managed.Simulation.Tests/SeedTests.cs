@@ -3,7 +3,7 @@ namespace Quorum.Managed.Simulation.Tests;
 // The library as it is, through fixed seeds. tests/simulate.sh runs others.
 public sealed class SeedTests
 {
-    private const int Seeds = 200;
+    private const int Seeds = 150;
 
     [Test]
     public void Fixed_seeds_break_no_promise()

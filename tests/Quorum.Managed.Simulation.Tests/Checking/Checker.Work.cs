@@ -134,8 +134,11 @@ internal sealed partial class Checker
         if (stint.EndedAt is null)
         {
             Story.Tell($"{stint} is told to stop");
+
+            // A first lease can be shorter than later ones: docs/lease.md, "The rule".
             Require(
-                !WasCalm(process, Now) || process.StoppingSince is not null
+                !WasCalm(process, Now) || Now - stint.Client.ConnectedAt < world.Setup.TimeToCalm
+                    || process.StoppingSince is not null
                     || process.ResignedAt > stint.BeganAt - Slack
                     || stint.Term?.FencingToken < world.HighestStoredToken,
                 $"{stint} is told to stop while all is well");

@@ -62,8 +62,9 @@ internal sealed class Setup
     public bool CanHaveLeader => HasElection && Configuration.Option != VoteOption.NoProvider
         && (Configuration.Nodes != 2 || PacemakerStart is not null);
 
-    // After this time no fault has effects that could end a yes or a term.
-    public TimeSpan TimeToCalm => Longest.Token + TimeSpan.FromSeconds(2.5);
+    // After this time no fault has effects that could end a yes or a term. The longest are those of a pause, after
+    // which a monitor ignores as many tokens as come in the token and the consensus timeout.
+    public TimeSpan TimeToCalm => (Longest.Token * 2.7) + TimeSpan.FromSeconds(1.5);
 
     // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
     // election has waited for a leader that hangs.

@@ -23,6 +23,9 @@ internal sealed class Client(UserProcess process)
 
     public bool IsRefused { get; set; }
 
+    // When it last connected.
+    public Moment ConnectedAt { get; set; }
+
     // The newest node list, and when it was sent.
     public (Ring Ring, Moment At)? Listed { get; set; }
 

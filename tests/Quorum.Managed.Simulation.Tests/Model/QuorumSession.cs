@@ -58,7 +58,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 
         if (id == QuorumRequestIds.TrackStart)
         {
-            _tracks = true;
+            (_tracks, Client.ConnectedAt) = (true, Scheduler.Now);
             Client.ForgetTimings();
             TellNodes(default, default);
             TellQuorum();
