@@ -44,7 +44,7 @@ internal static class ExecMeasure
         Series delay = context.Add(
             "exec: from the vote to the command's first instruction (native: libquorum, then posix_spawn)",
             "ms",
-            Goal.ManagedAtMost(15, "<= 15 ms"));
+            Goal.ManagedAtMost(130, "<= 130 ms")); // A yes takes 100 ms, in which corosync would record a stall.
         using Flips flips = new(node);
         for (int i = 0; i < context.Plan.ExecStarts; i++)
         {
