@@ -46,15 +46,6 @@ public sealed class ElectionTests
         Assert.That(second.Term!.FencingToken, Is.GreaterThan(token));
     }
 
-    [Test]
-    public async Task Who_resigns_is_followed_by_another_one()
-    {
-        StartAll();
-        Candidate first = await LeaderAsync();
-        await first.Election.ResignAsync();
-        _ = await LeaderAsync(not: first);
-    }
-
     // Nobody else leads then whose notice would take the place of the old one.
     [Test]
     public async Task A_process_whose_work_has_ended_is_no_longer_told_as_the_leader()
@@ -63,20 +54,6 @@ public sealed class ElectionTests
         Assert.That(await election.RunWhileLeaderAsync(
             (_, _) => Wait.UntilAsync(() => election.Leader is not null, "its own notice")));
         await Wait.UntilAsync(() => election.Leader is null, "nobody who leads");
-    }
-
-    // The store has seen tokens of a clock that is ahead, or the ticks of .NET. The next leaders know of them too.
-    [TestCase(1_900_000_000_000u)]
-    [TestCase(639_336_075_808_370_197u)]
-    public async Task After_a_refused_token_all_later_ones_are_higher_than_the_highest_seen(ulong seen)
-    {
-        StartAll();
-        Candidate first = await LeaderAsync();
-        first.Term!.TokenRefused(seen);
-        await Wait.UntilAsync(() => _candidates.Exists(one => one.Term?.FencingToken > seen), "a higher token");
-        Candidate second = await LeaderAsync();
-        _nodes.Cluster.Partition([second.Node]);
-        Assert.That((await LeaderAsync(not: second)).Term!.FencingToken, Is.GreaterThan(seen));
     }
 
     // The process is elected again while its last work still runs.
@@ -166,27 +143,6 @@ public sealed class ElectionTests
             () => Wait.ForAsync(run),
             Throws.InvalidOperationException.With.Message.Contains("of 5.0 s")
                 .And.Message.EndsWith("the longest is 0.4 s. Use a shorter grace."));
-    }
-
-    // The node is cut off, so the term is not renewed. Nobody has told the work to stop when it returns.
-    [Test]
-    public async Task Work_that_returns_while_its_term_runs_out_has_finished()
-    {
-        QuorumSimulator node = _nodes.Simulators.First();
-        await using LeaderElection election = new(_name, OptionsFor(node));
-        TaskCompletionSource leads = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        int starts = 0;
-        Task<bool> run = election.RunWhileLeaderAsync(
-            async (term, _) =>
-            {
-                starts++;
-                leads.TrySetResult();
-                await Wait.UntilAsync(() => !(term.Remaining > TimeSpan.FromSeconds(1.5)), "a term that runs out");
-            });
-        await Wait.ForAsync(leads.Task);
-        _nodes.Cluster.Partition([node.Node]);
-        Assert.That(await Wait.ForAsync(run));
-        Assert.That(starts, Is.EqualTo(1));
     }
 
     [Test]

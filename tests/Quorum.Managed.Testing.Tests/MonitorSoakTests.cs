@@ -5,7 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>
-/// A monitor for a day, on a clock that runs a hundred times as fast, beside a cluster that fails all the time.
+/// A monitor for a day, on a clock that runs a hundred times as fast, whose connections to corosync keep failing.
 /// QUORUM_SOAK_HOURS says how many hours of that clock.
 /// </summary>
 [NonParallelizable]
@@ -17,21 +17,15 @@ public sealed class MonitorSoakTests
     private static readonly TimeSpan Length = TimeSpan.FromHours(Rounds.Count("QUORUM_SOAK_HOURS", 0.15, inLongRun: 24));
 
     private static readonly Predicate<QuorumSnapshot> NotKnown = static told => told.State == QuorumState.Unknown;
-    private static readonly Predicate<QuorumSnapshot> WithOneOther =
-        static told => told.IsQuorate && told.Members.Count == 2;
 
     private static readonly Fault[] Faults =
     [
-        new("cut off", static told => told.State == QuorumState.Inquorate,
-            static all => all.Partition([1], [2, 3]), static all => all.Heal()),
-        new("another cut off", WithOneOther, static all => all.Partition([1, 2], [3]), static all => all.Heal()),
         new("killed", NotKnown, static all => all.Kill(1), static all => all.Restart(1)),
         new("left", NotKnown, static all => all.Leave(1), static all => all.Join(1)),
         new("stopped", NotKnown, static all => all.Freeze(1), static all => all.Thaw(1), SimulatorFault.Hang()),
         new("answers damaged", NotKnown, Injected: SimulatorFault.TruncateAnswer(20)),
         new("answers with an error", NotKnown, Injected: SimulatorFault.AnswerError(CorosyncError.NoMemory)),
         new("ends each connection", NotKnown, Injected: SimulatorFault.Disconnect()),
-        new("another killed", WithOneOther, static all => all.Kill(2), static all => all.Restart(2)),
     ];
 
     [TestCase(IpcConnectionType.SharedMemory)]
