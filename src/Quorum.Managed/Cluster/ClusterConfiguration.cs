@@ -22,8 +22,6 @@ internal sealed record ClusterConfiguration(
     // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
     private const int MostKeys = 65_536;
 
-    private const string NodePrefix = NodeListPrefix + "node.";
-
     // onlyVotes: leaves out the nodes' names and addresses, each of which takes a request.
     public static async ValueTask<ClusterConfiguration> ReadAsync(
         CmapConnection connection, CancellationToken cancellationToken, bool onlyVotes = false)
@@ -87,21 +85,12 @@ internal sealed record ClusterConfiguration(
     // The N and the field of nodelist.node.N.FIELD. N is a position in the list, not a node id.
     private static int? Position(string key, out string field)
     {
-        field = "";
-        if (!key.StartsWith(NodePrefix, StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        ReadOnlySpan<char> rest = key.AsSpan(NodePrefix.Length);
-        int dot = rest.IndexOf('.');
-        if (dot < 0 || !int.TryParse(rest[..dot], NumberStyles.None, CultureInfo.InvariantCulture, out int position))
-        {
-            return null;
-        }
-
-        field = rest[(dot + 1)..].ToString();
-        return position;
+        string[] parts = key.Split('.', 4);
+        field = parts[^1];
+        return parts is ["nodelist", "node", var number, _]
+            && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int position)
+                ? position
+                : null;
     }
 
     private static async ValueTask<string?> TextAsync(
@@ -117,32 +106,17 @@ internal sealed record ConfiguredNode(
     NodeId? Id = null, string? Name = null, IReadOnlyList<string>? Addresses = null, ulong Votes = 1)
 {
     // The fields come in the order of their names, and so the addresses in the order of their links.
-    public ConfiguredNode With(string field, CmapValue value)
+    public ConfiguredNode With(string field, CmapValue value) => field switch
     {
-        if (string.Equals(field, "nodeid", StringComparison.Ordinal))
-        {
-            return value.TryGetUInt64(out ulong id) && id <= uint.MaxValue
-                ? this with { Id = new NodeId((uint)id) }
-                : this;
-        }
+        "nodeid" when value.TryGetUInt64(out ulong id) && id <= uint.MaxValue =>
+            this with { Id = new NodeId((uint)id) },
+        "quorum_votes" => this with { Votes = ConfiguredVotes.NumberOf(value) ?? 1 },
+        "name" when value.TryGetText(out string? name) => this with { Name = name },
+        _ when IsAddress(field) && value.TryGetText(out string? address) =>
+            this with { Addresses = [.. Addresses ?? [], address] },
+        _ => this,
+    };
 
-        if (string.Equals(field, "quorum_votes", StringComparison.Ordinal))
-        {
-            return this with { Votes = ConfiguredVotes.NumberOf(value) ?? 1 };
-        }
-
-        if (!value.TryGetText(out string? text))
-        {
-            return this;
-        }
-
-        if (string.Equals(field, "name", StringComparison.Ordinal))
-        {
-            return this with { Name = text };
-        }
-
-        bool isAddress = field.StartsWith("ring", StringComparison.Ordinal)
-            && field.EndsWith("_addr", StringComparison.Ordinal);
-        return isAddress ? this with { Addresses = [.. Addresses ?? [], text] } : this;
-    }
+    private static bool IsAddress(string field) =>
+        field.StartsWith("ring", StringComparison.Ordinal) && field.EndsWith("_addr", StringComparison.Ordinal);
 }

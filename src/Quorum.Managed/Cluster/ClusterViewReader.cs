@@ -81,39 +81,18 @@ public sealed class ClusterViewReader : IAsyncDisposable
     private async ValueTask<ClusterView> ReadAllAsync(CancellationToken cancellationToken)
     {
         DateTimeOffset taken = _clock.GetUtcNow();
-        Task<ServiceResult<QuorumMembership>> quorum = _quorum.ReadAsync(cancellationToken).AsTask();
-        Task<ServiceResult<ClusterConfiguration>> configuration =
-            _configuration.ReadAsync(ClusterConfiguration.ReadWithSettingsAsync, cancellationToken).AsTask();
-        await Task.WhenAll(quorum, configuration).ConfigureAwait(false);
-        QuorumMembership? seen = (await quorum.ConfigureAwait(false)).Value;
-        ClusterConfiguration? configured = (await configuration.ConfigureAwait(false)).Value;
-        NodeId[] nodes = [.. new SortedSet<NodeId>([.. configured?.Nodes.Keys ?? [], .. seen?.Members ?? []])];
-        Task<ServiceResult<NodeVotes>> votes = _votes
-            .ReadAsync((service, token) => NodeVotes.ReadAsync(service, nodes, token), cancellationToken).AsTask();
-        Task<ServiceResult<NodeLinks>> links = _links
-            .ReadAsync((service, token) => NodeLinks.ReadAsync(service, nodes, token), cancellationToken).AsTask();
-        await Task.WhenAll(votes, links).ConfigureAwait(false);
-        return ClusterViewBuilder.Join(
-            taken,
-            nodes,
-            await quorum.ConfigureAwait(false),
-            await votes.ConfigureAwait(false),
-            await configuration.ConfigureAwait(false),
-            await links.ConfigureAwait(false));
-    }
-}
+        (ServiceResult<QuorumMembership> quorum, ServiceResult<ClusterConfiguration> configuration) = await BothAsync(
+            _quorum.ReadAsync(cancellationToken).AsTask(),
+            _configuration.ReadAsync(ClusterConfiguration.ReadWithSettingsAsync, cancellationToken).AsTask())
+            .ConfigureAwait(false);
+        NodeId[] nodes =
+            [.. new SortedSet<NodeId>([.. configuration.Value?.Nodes.Keys ?? [], .. quorum.Value?.Members ?? []])];
 
-// Puts a view together from what the services answered.
-internal static class ClusterViewBuilder
-{
-    public static ClusterView Join(
-        DateTimeOffset taken,
-        NodeId[] nodes,
-        ServiceResult<QuorumMembership> quorum,
-        ServiceResult<NodeVotes> votes,
-        ServiceResult<ClusterConfiguration> configuration,
-        ServiceResult<NodeLinks> links)
-    {
+        (ServiceResult<NodeVotes> votes, ServiceResult<NodeLinks> links) = await BothAsync(
+            _votes.ReadAsync((service, stop) => NodeVotes.ReadAsync(service, nodes, stop), cancellationToken).AsTask(),
+            _links.ReadAsync((service, stop) => NodeLinks.ReadAsync(service, nodes, stop), cancellationToken).AsTask())
+            .ConfigureAwait(false);
+
         NodeId? local = links.Value?.LocalNode ?? configuration.Value?.LocalNode ?? votes.Value?.Own.NodeId;
         return new ClusterView
         {
@@ -135,6 +114,13 @@ internal static class ClusterViewBuilder
             ],
             Parts = [quorum.Part, votes.Part, configuration.Part, links.Part],
         };
+    }
+
+    // Waits for both even if one fails, so that no connection is still in use when the next caller has its turn.
+    private static async Task<(T1 First, T2 Second)> BothAsync<T1, T2>(Task<T1> first, Task<T2> second)
+    {
+        await Task.WhenAll(first, second).ConfigureAwait(false);
+        return (await first.ConfigureAwait(false), await second.ConfigureAwait(false));
     }
 
     private static ClusterNode NodeOf(

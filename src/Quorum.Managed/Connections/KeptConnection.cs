@@ -13,26 +13,15 @@ internal sealed class KeptConnection<TConnection>(Func<CancellationToken, ValueT
         CancellationToken cancellationToken,
         bool mayBeLate = false)
     {
-        bool done = false;
         try
         {
             _connection ??= await connect(cancellationToken).ConfigureAwait(false);
-            T result = await use(_connection, cancellationToken).ConfigureAwait(false);
-            done = true;
-            return result;
+            return await use(_connection, cancellationToken).ConfigureAwait(false);
         }
-        catch (QuorumException e) when (
-            mayBeLate && RequestTimeouts.IsOne(e) && e is not QuorumConnectionClosedException)
+        catch (Exception e) when (!(mayBeLate && IsOnlyLate(e)))
         {
-            done = true;
+            Dispose();
             throw;
-        }
-        finally
-        {
-            if (!done)
-            {
-                Dispose();
-            }
         }
     }
 
@@ -42,4 +31,7 @@ internal sealed class KeptConnection<TConnection>(Func<CancellationToken, ValueT
         _connection?.Dispose();
         _connection = null;
     }
+
+    private static bool IsOnlyLate(Exception e) =>
+        e is QuorumException and not QuorumConnectionClosedException && RequestTimeouts.IsOne(e);
 }

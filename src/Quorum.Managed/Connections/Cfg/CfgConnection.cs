@@ -219,7 +219,7 @@ public sealed class CfgConnection : CorosyncConnection
 
     private static ValueTask<CfgConnection> ConnectAsync(CfgConnectionOptions? options, CallMode mode)
     {
-        options ??= CfgConnectionOptions.Default;
+        options ??= new CfgConnectionOptions();
         options.Validate();
         return ConnectAsync(options, WireLimits.CfgServiceName, ipc => new CfgConnection(ipc, options), mode);
     }
@@ -260,6 +260,4 @@ public sealed record CfgConnectionOptions : CorosyncConnectionOptions
     /// notifications otherwise.
     /// </summary>
     public CfgCallbacks? Callbacks { get; init; }
-
-    internal static CfgConnectionOptions Default { get; } = new();
 }

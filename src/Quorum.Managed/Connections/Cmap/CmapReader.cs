@@ -7,9 +7,6 @@ namespace Quorum.Managed;
 // Reads values and lists of keys for a cmap connection.
 internal sealed class CmapReader(CmapConnection connection)
 {
-    private static readonly Func<CmapGetResponse, CmapValue?> SelectValue = Value;
-    private static readonly Func<CmapGetNumberResponse, ulong?> SelectNumber = Number;
-
     public bool TryGet(string key, out CmapValue value)
     {
         CmapGetResponse response = connection.Request<CmapGetRequest, CmapGetResponse>(new(key));
@@ -18,14 +15,14 @@ internal sealed class CmapReader(CmapConnection connection)
     }
 
     public ValueTask<CmapValue?> GetAsync(string key, CancellationToken cancellationToken) =>
-        connection.RequestAsync<CmapGetRequest, CmapGetResponse, CmapValue?>(new(key), SelectValue, cancellationToken);
+        connection.RequestAsync<CmapGetRequest, CmapGetResponse, CmapValue?>(new(key), Value, cancellationToken);
 
     public ulong? GetNumber(string key) =>
         Number(connection.Request<CmapGetNumberRequest, CmapGetNumberResponse>(new(key)));
 
     public ValueTask<ulong?> GetNumberAsync(string key, CancellationToken cancellationToken) =>
         connection.RequestAsync<CmapGetNumberRequest, CmapGetNumberResponse, ulong?>(
-            new(key), SelectNumber, cancellationToken);
+            new(key), Number, cancellationToken);
 
     public async IAsyncEnumerable<CmapKey> ListKeysAsync(
         string prefix, bool isBlocking, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -15,10 +15,7 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     /// <summary>The largest <see cref="MaxReceivedMessageSize"/>, in bytes: 1 GiB.</summary>
     public const int LargestReceivedMessageSize = 1 << 30;
 
-    /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls. Defaults to <see langword="null"/>. Not needed to read
-    /// notifications otherwise.
-    /// </summary>
+    /// <inheritdoc cref="CfgConnectionOptions.Callbacks"/>
     public CpgCallbacks? Callbacks { get; init; }
 
     /// <summary>
@@ -35,8 +32,6 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     /// <see cref="QuorumException"/>.
     /// </summary>
     public int MaxReceivedMessageSize { get; init; } = 16 * 1024 * 1024;
-
-    internal static CpgConnectionOptions Default { get; } = new();
 
     internal override void Validate()
     {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -47,23 +46,13 @@ internal sealed class CpgRing
                 ghosts += _nodes.Contains(member.NodeId) ? 0 : 1;
             }
 
-            return ghosts == 0
-                ? change
-                : new CpgChangedEvent(change.Group, Living(change.Members), change.Left, change.Joined);
-        }
-    }
-
-    private ReadOnlySpan<CpgMember> Living(ReadOnlySpan<CpgMember> members)
-    {
-        List<CpgMember> living = new(members.Length);
-        foreach (CpgMember member in members)
-        {
-            if (_nodes.Contains(member.NodeId))
+            if (ghosts == 0)
             {
-                living.Add(member);
+                return change;
             }
-        }
 
-        return CollectionsMarshal.AsSpan(living);
+            CpgMember[] living = Array.FindAll(change.Members.ToArray(), member => _nodes.Contains(member.NodeId));
+            return new CpgChangedEvent(change.Group, living, change.Left, change.Joined);
+        }
     }
 }

@@ -15,7 +15,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
 
     private readonly Action _throwIfNotJoined = () =>
     {
-        if (!membership.IsJoined())
+        if (!membership.IsJoined)
         {
             throw CpgErrors.NotJoined();
         }

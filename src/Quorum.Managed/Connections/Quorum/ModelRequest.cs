@@ -16,7 +16,7 @@ internal static class ModelRequest
         {
             QuorumTypeResponse type = await ipc.ExchangeAsync<ModelGetTypeRequest, QuorumTypeResponse>(
                 new(QuorumModel.V1), deadline, options.ConnectTimeout, mode).ConfigureAwait(false);
-            if (!IsRefused(type, options))
+            if (type.Error != CorosyncError.InvalidParam || options.FallBackToV0 != true)
             {
                 return (QuorumModel.V1, type);
             }
@@ -25,8 +25,4 @@ internal static class ModelRequest
         return (QuorumModel.V0, await ipc.ExchangeAsync<GetQuorumTypeRequest, QuorumTypeResponse>(
             default, deadline, options.ConnectTimeout, mode).ConfigureAwait(false));
     }
-
-    // Whether the daemon does not have model V1, and the options allow V0.
-    private static bool IsRefused(QuorumTypeResponse type, QuorumConnectionOptions options) =>
-        type.Error == CorosyncError.InvalidParam && options.FallBackToV0 == true;
 }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -59,11 +60,7 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
     public override int GetHashCode()
     {
         HashCode hash = default;
-        foreach (NodeId node in AsSpan())
-        {
-            hash.Add(node);
-        }
-
+        hash.AddBytes(MemoryMarshal.AsBytes(AsSpan()));
         return hash.ToHashCode();
     }
 

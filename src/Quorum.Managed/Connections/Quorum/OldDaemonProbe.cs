@@ -30,12 +30,28 @@ internal static class OldDaemonProbe
         Deadline deadline,
         CallMode mode)
     {
-        if (OptionsFor(connection, service, options, out DaemonAge known) is not { } cmap)
+        // libqb names a service's socket after the service. So a listener that is bound to another name is not
+        // corosync.
+        IpcAddress bound = connection.BoundAddress ?? connection.Address;
+        string name = bound.IsPath ? Path.GetFileName(bound.Value) : bound.Value;
+        if (!string.Equals(name, service, StringComparison.Ordinal))
         {
-            return known;
+            return DaemonAge.Corosync3;
         }
 
-        ulong? started = connection.Peer.ProcessId > 0 ? StartOf(connection.Peer.ProcessId) : null;
+        int process = connection.Peer.ProcessId;
+        ulong? started = process > 0 ? StartOf(process) : null;
+        if (Known.TryGetValue(process, out (ulong Started, bool IsCorosync2) found) && started == found.Started)
+        {
+            return new DaemonAge(found.IsCorosync2);
+        }
+
+        // Look for cmap only next to the address at which this daemon was found.
+        CorosyncConnectionOptions cmap = options with
+        {
+            Endpoint = QuorumEndpoint.At(PlaceOf(connection, service, options.Endpoint)),
+            MaxMessageSize = WireLimits.MinMaxMessageSize,
+        };
         try
         {
             using IpcConnection probe = await Exchanges
@@ -61,35 +77,6 @@ internal static class OldDaemonProbe
         true => throw QuorumErrors.OldDaemon(quorum.Address),
         _ => throw QuorumErrors.ModelUnknown(quorum.Address, age.Errno, age.Why!, age.Cause),
     };
-
-    // The options for a connection to cmap; null if there is no need to ask. libqb names a service's socket after the
-    // service. So a listener that is bound to another name is not corosync.
-    private static CorosyncConnectionOptions? OptionsFor(
-        IpcConnection connection, string service, CorosyncConnectionOptions options, out DaemonAge known)
-    {
-        known = DaemonAge.Corosync3;
-        IpcAddress bound = connection.BoundAddress ?? connection.Address;
-        string name = bound.IsPath ? Path.GetFileName(bound.Value) : bound.Value;
-        if (!string.Equals(name, service, StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        int process = connection.Peer.ProcessId;
-        if (Known.TryGetValue(process, out (ulong Started, bool IsCorosync2) found)
-            && StartOf(process) == found.Started)
-        {
-            known = new DaemonAge(found.IsCorosync2);
-            return null;
-        }
-
-        // Look for cmap only next to the address at which this daemon was found.
-        return options with
-        {
-            Endpoint = QuorumEndpoint.At(PlaceOf(connection, service, options.Endpoint)),
-            MaxMessageSize = WireLimits.MinMaxMessageSize,
-        };
-    }
 
     // The address of the daemon's quorum service, given the one at which another of its services was found.
     private static IpcAddress PlaceOf(IpcConnection connection, string service, QuorumEndpoint endpoint)

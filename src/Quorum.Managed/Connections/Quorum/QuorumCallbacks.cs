@@ -55,10 +55,7 @@ public delegate void NodeListChangedCallback(QuorumConnection connection, NodeLi
 /// </remarks>
 public sealed record QuorumCallbacksV0
 {
-    /// <summary>
-    /// Called at the start of tracking and whenever the voting configuration or the quorum status changes. Defaults to
-    /// <see langword="null"/>.
-    /// </summary>
+    /// <inheritdoc cref="QuorumCallbacks.QuorumChanged"/>
     public QuorumChangedV0Callback? QuorumChanged { get; init; }
 }
 

@@ -56,12 +56,7 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// CS_ERR_NOT_EXIST).
     /// </returns>
     /// <remarks>Allocates memory only for the name of a quorum device.</remarks>
-    /// <exception cref="QuorumException">
-    /// No answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>. The connection drops the late answer.
-    /// </exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
-    /// <exception cref="QuorumRefusedException">The daemon answered with an error.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <inheritdoc cref="CfgConnection.GetLocalNodeId" path="/exception"/>
     public VoteQuorumInfo? GetInfo(NodeId node = default) =>
         Info(Request<GetInfoRequest, GetInfoResponse>(new(node)));
 
@@ -137,7 +132,7 @@ public sealed class VoteQuorumConnection : CorosyncConnection
 
     private static ValueTask<VoteQuorumConnection> ConnectAsync(VoteQuorumConnectionOptions? options, CallMode mode)
     {
-        options ??= VoteQuorumConnectionOptions.Default;
+        options ??= new VoteQuorumConnectionOptions();
         options.Validate();
         return ConnectAsync(
             options, WireLimits.VoteQuorumServiceName, ipc => new VoteQuorumConnection(ipc, options), mode);
@@ -197,11 +192,6 @@ public sealed class VoteQuorumConnection : CorosyncConnection
 /// </summary>
 public sealed record VoteQuorumConnectionOptions : CorosyncConnectionOptions
 {
-    /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls. Defaults to <see langword="null"/>. Not needed to read
-    /// notifications otherwise.
-    /// </summary>
+    /// <inheritdoc cref="CfgConnectionOptions.Callbacks"/>
     public VoteQuorumCallbacks? Callbacks { get; init; }
-
-    internal static VoteQuorumConnectionOptions Default { get; } = new();
 }
