@@ -23,17 +23,13 @@ public sealed class LeaderElectionSettings
     /// <summary>Defaults to <c>default</c>. See <see cref="QuorumMonitorSettings.Endpoint"/>.</summary>
     public string Endpoint { get; set; } = QuorumMonitorSettings.DefaultEndpoint;
 
-    /// <summary>
-    /// Defaults to <c>/dev/shm</c>. See <see cref="CorosyncConnectionOptions.SharedMemoryDirectory"/>.
-    /// </summary>
+    /// <inheritdoc cref="QuorumMonitorSettings.SharedMemoryDirectory"/>
     public string SharedMemoryDirectory { get; set; } = Defaults.Connection.SharedMemoryDirectory;
 
     /// <summary>Defaults to 5 s. See <see cref="CorosyncConnectionOptions.ConnectTimeout"/>.</summary>
     public TimeSpan ConnectTimeout { get; set; } = Defaults.Connection.ConnectTimeout;
 
-    /// <summary>
-    /// Defaults to none. See <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
-    /// </summary>
+    /// <inheritdoc cref="QuorumMonitorSettings.AdditionalTrustedUids"/>
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
     /// <inheritdoc cref="QuorumMonitorSettings.ExitDelay"/>
@@ -58,17 +54,7 @@ public sealed class LeaderElectionSettings
 internal sealed class LeaderElectionSettingsValidator(IEnumerable<SettingsSection> sections)
     : IValidateOptions<LeaderElectionSettings>
 {
-    public ValidateOptionsResult Validate(string? name, LeaderElectionSettings options)
-    {
-        try
-        {
-            ServiceHost.CheckExitDelay(options.ExitDelay);
-            options.ToOptions(null).Validate();
-            return ValidateOptionsResult.Success;
-        }
-        catch (Exception e) when (e is ArgumentException or FormatException)
-        {
-            return ValidateOptionsResult.Fail(SettingsSection.Explain<LeaderElectionSettings>(e, sections, name));
-        }
-    }
+    public ValidateOptionsResult Validate(string? name, LeaderElectionSettings options) =>
+        SettingsSection.Validate<LeaderElectionSettings>(
+            sections, name, options.ExitDelay, () => options.ToOptions(null).Validate());
 }

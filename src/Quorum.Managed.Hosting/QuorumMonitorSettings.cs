@@ -155,16 +155,8 @@ internal sealed class QuorumMonitorSettingsValidator(IEnumerable<SettingsSection
             return ValidateOptionsResult.Fail("InquorateHealth must be Degraded or Unhealthy.");
         }
 
-        try
-        {
-            ServiceHost.CheckExitDelay(options.ExitDelay);
-            options.ToOptions(null).Validate();
-            return ValidateOptionsResult.Success;
-        }
-        catch (Exception e) when (e is ArgumentException or FormatException)
-        {
-            return ValidateOptionsResult.Fail(SettingsSection.Explain<QuorumMonitorSettings>(e, sections, name));
-        }
+        return SettingsSection.Validate<QuorumMonitorSettings>(
+            sections, name, options.ExitDelay, () => options.ToOptions(null).Validate());
     }
 }
 
