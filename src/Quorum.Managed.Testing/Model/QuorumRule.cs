@@ -10,9 +10,6 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
     // The largest sum of all votes, including a device's, because the sum is counted in 32 bits.
     public const int MostVotes = 1_000_000_000;
 
-    // The most votes that were ever expected.
-    private int _mostExpectedVotes;
-
     public QuorumType Type => type;
 
     public SimulatedQuorum Options { get; private set; } = new();
@@ -42,7 +39,8 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
     // Whether the most votes that were ever expected are the fewest that an operator can set.
     public bool TracksVotes => Options.ExpectedVotesTracking || Options.AllowDownscale;
 
-    public int TrackedVotes => _mostExpectedVotes;
+    // The most votes that were ever expected.
+    public int TrackedVotes { get; private set; }
 
     public VoteQuorumFlags Flags =>
         (TwoNode ? VoteQuorumFlags.TwoNode : VoteQuorumFlags.None)
@@ -76,7 +74,7 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
         }
 
         Options = options;
-        _mostExpectedVotes = 0;
+        TrackedVotes = 0;
         SetExpectedVotes((options.ExpectedVotes ?? nodes.Sum(static node => node.Votes)) + DeviceVotes);
         AutoTieBreaker = options.AutoTieBreaker && ExpectedVotes % 2 == 0;
         LastManStanding = options.LastManStanding && nodes.All(static node => node.Votes == 1);
@@ -84,8 +82,8 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
 
     public void SetExpectedVotes(int votes)
     {
-        _mostExpectedVotes = Math.Max(_mostExpectedVotes, votes);
-        ExpectedVotes = TracksVotes ? _mostExpectedVotes : votes;
+        TrackedVotes = Math.Max(TrackedVotes, votes);
+        ExpectedVotes = TracksVotes ? TrackedVotes : votes;
         foreach (NodeState node in nodes)
         {
             node.ExpectedVotes = ExpectedVotes;
@@ -110,7 +108,7 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
         {
             int own = node.LastQuorate.Length > 0 ? node.ExpectedVotes : ofQuorate ?? node.ExpectedVotes;
             node.ExpectedVotes = Math.Max(own, votes);
-            _mostExpectedVotes = Math.Max(_mostExpectedVotes, node.ExpectedVotes);
+            TrackedVotes = Math.Max(TrackedVotes, node.ExpectedVotes);
         }
     }
 
@@ -131,7 +129,7 @@ internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState>
             // The daemon keeps only eight bits of this number, and decides by them.
             node.NeededVotes = TwoNode
                 ? 1
-                : (((Options.AllowDownscale ? _mostExpectedVotes : expected) / 2) + 1) & byte.MaxValue;
+                : (((Options.AllowDownscale ? TrackedVotes : expected) / 2) + 1) & byte.MaxValue;
             bool isTie = AutoTieBreaker && votes * 2 == expected && BreaksTie(node, ids);
             node.Quorate = type == QuorumType.Free || (Forced ?? (!waits && (votes >= node.NeededVotes || isTie)));
             node.LastQuorate = node.Quorate ? ids : node.LastQuorate;

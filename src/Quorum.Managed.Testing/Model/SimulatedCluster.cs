@@ -63,10 +63,7 @@ public sealed class SimulatedCluster
     public SimulatedQuorum Quorum
     {
         get => _membership.Quorum.Options;
-        init
-        {
-            _membership.Configure(value);
-        }
+        init => _membership.Configure(value);
     }
 
     /// <summary>Whether votes are counted.</summary>
@@ -194,19 +191,15 @@ public sealed class SimulatedCluster
     /// <param name="link">The link's number, 0 to 7.</param>
     /// <param name="connected">Whether the link works from now on.</param>
     /// <exception cref="ArgumentException">The cluster has no such node, or the node no such link.</exception>
-    public void SetLink(uint node, int link, bool connected)
+    public void SetLink(uint node, int link, bool connected) => Change(node, state =>
     {
-        lock (Mutex)
+        if (link < 0 || link >= state.Addresses.Count)
         {
-            NodeState state = _membership.Find(node);
-            if (link < 0 || link >= state.Addresses.Count)
-            {
-                throw new ArgumentOutOfRangeException(nameof(link), link, "The node has no such link.");
-            }
-
-            _ = connected ? state.CutLinks.Remove(link) : state.CutLinks.Add(link);
+            throw new ArgumentOutOfRangeException(nameof(link), link, "The node has no such link.");
         }
-    }
+
+        _ = connected ? state.CutLinks.Remove(link) : state.CutLinks.Add(link);
+    });
 
     /// <summary>
     /// Sets the expected votes, as <c>corosync-quorumtool -e</c> does. Nodes whose quorum changes get a quorum

@@ -34,10 +34,8 @@ public sealed class SimulationScript
     {
         ArgumentNullException.ThrowIfNull(text);
         List<SimulationStep> steps = [];
-        int number = 0;
-        foreach (string line in text.ReplaceLineEndings("\n").Split('\n'))
+        foreach ((int index, string line) in text.ReplaceLineEndings("\n").Split('\n').Index())
         {
-            number++;
             string content = WithoutComment(line).Trim();
             if (content.Length == 0)
             {
@@ -46,11 +44,11 @@ public sealed class SimulationScript
 
             try
             {
-                steps.Add(ParseStep(content, number, steps.Count > 0 ? steps[^1] : null));
+                steps.Add(ParseStep(content, index + 1, steps.Count > 0 ? steps[^1] : null));
             }
             catch (FormatException e)
             {
-                throw new FormatException($"line {number}: {e.Message}", e);
+                throw new FormatException($"line {index + 1}: {e.Message}", e);
             }
         }
 

@@ -13,7 +13,7 @@ namespace Quorum.Managed.Testing;
 //
 // The client may rename its directory and put a link in its place. So once the client owns the directory, this class
 // creates and changes nothing by a path through it, and removes nothing through a link.
-internal sealed unsafe class ChannelDirectory
+internal sealed unsafe class ChannelDirectory(string directoryPath, PeerCredentials client, string serviceName)
 {
     private const string Root = "/dev/shm";
     private const string NameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
@@ -22,21 +22,11 @@ internal sealed unsafe class ChannelDirectory
     private const UnixFileMode ClientMode =
         OwnMode | UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute;
 
-    private readonly string _path;
-    private readonly PeerCredentials _owner;
-    private readonly string _service;
     private readonly List<string> _files = new(6);
     private readonly ReleaseSteps _unmapping = new();
 
-    private ChannelDirectory(string path, PeerCredentials owner, string service)
-    {
-        _path = path;
-        _owner = owner;
-        _service = service;
-    }
-
     // The addresses of the connection's datagram sockets begin with this path.
-    public string SocketPrefix => $"{_path}/qb-{_service}";
+    public string SocketPrefix => $"{directoryPath}/qb-{serviceName}";
 
     // Creates a directory that still belongs to the server. The process ids of server and client and the descriptor of
     // the setup socket are in the path, as in the real daemon's.
@@ -58,13 +48,13 @@ internal sealed unsafe class ChannelDirectory
     }
 
     // The path of a file. The names of a ring's two files begin with it.
-    public string PathOf(string channel) => $"{_path}/qb-{channel}-{_service}";
+    public string PathOf(string channel) => $"{directoryPath}/qb-{channel}-{serviceName}";
 
     // Gives the directory to the client, after its files were made.
     public void GiveToClient()
     {
-        File.SetUnixFileMode(_path, ClientMode); // The umask takes away bits of the mode at creation.
-        ThrowIf(FileCalls.Chown(_path, _owner.UserId, _owner.GroupId));
+        File.SetUnixFileMode(directoryPath, ClientMode); // The umask takes away bits of the mode at creation.
+        ThrowIf(FileCalls.Chown(directoryPath, client.UserId, client.GroupId));
     }
 
     // Creates a file of zeros, gives it to the client, and returns its mapped memory. Unmap ends the mapping.
@@ -81,7 +71,7 @@ internal sealed unsafe class ChannelDirectory
         });
         file.SetLength(bytes);
         File.SetUnixFileMode(file.SafeFileHandle, FileMode);
-        ThrowIf(FileCalls.Fchown(file.SafeFileHandle, _owner.UserId, _owner.GroupId));
+        ThrowIf(FileCalls.Fchown(file.SafeFileHandle, client.UserId, client.GroupId));
         using MemoryMappedFile mapped = MemoryMappedFile.CreateFromFile(
             file,
             mapName: null,
@@ -103,7 +93,7 @@ internal sealed unsafe class ChannelDirectory
         using (root)
         {
             // Does not open a link.
-            int error = FileCalls.OpenDirectory(root, Path.GetFileName(_path), out SafeFileHandle directory);
+            int error = FileCalls.OpenDirectory(root, Path.GetFileName(directoryPath), out SafeFileHandle directory);
             using (directory)
             {
                 for (int i = 0; i < _files.Count && error == 0; i++)
@@ -112,7 +102,7 @@ internal sealed unsafe class ChannelDirectory
                 }
             }
 
-            _ = error == 0 ? FileCalls.Rmdir(root, Path.GetFileName(_path)) : error;
+            _ = error == 0 ? FileCalls.Rmdir(root, Path.GetFileName(directoryPath)) : error;
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class FaultList(Lock mutex, Action changed)
                 return;
             }
 
-            await holding.Lifted.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await holding.Lifted.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -61,17 +61,13 @@ internal sealed class FaultList(Lock mutex, Action changed)
 
     private sealed class Injection(FaultList owner, SimulatorFault fault) : IDisposable
     {
-        private readonly TaskCompletionSource _lifted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Lifted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public SimulatorFault Fault => fault;
 
         public int Left { get; set; } = fault.Count;
 
-        public Task Lifted => _lifted.Task;
-
         public void Dispose() => owner.Lift(this);
-
-        public void Complete() => _lifted.TrySetResult();
     }
 
     private void Lift(Injection injection)
@@ -84,6 +80,6 @@ internal sealed class FaultList(Lock mutex, Action changed)
             }
         }
 
-        injection.Complete();
+        injection.Lifted.TrySetResult();
     }
 }
