@@ -152,8 +152,9 @@ public sealed class HostingTests : HostFixture
             BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
         int[] ids = [.. typeof(QuorumHealthCheck).Assembly.GetTypes()
             .SelectMany(type => type.GetMethods(Members))
-            .Select(method => method.GetCustomAttribute<LoggerMessageAttribute>())
-            .OfType<LoggerMessageAttribute>()
+            .SelectMany(method => method.GetCustomAttributes<LoggerMessageAttribute>()
+                .Select(message => (message.EventId, Name: message.EventName ?? method.Name)))
+            .Distinct() // One event can have two texts.
             .Select(message => message.EventId)];
         Assert.That(ids, Is.Unique.And.All.GreaterThan(0));
         Assert.That(ids, Has.Length.GreaterThan(5));
