@@ -17,7 +17,7 @@ internal static class StatusText
         Line(writer, "quorate", report.State switch
         {
             // The first line, because there is no yes that one may rely on.
-            QuorumState.Quorate when TooManyVotes(report) is { } warning => $"yes ({warning})",
+            QuorumState.Quorate when report.Details.View.TooManyVotes is { } warning => $"yes ({warning})",
             QuorumState.Quorate => "yes",
             QuorumState.Inquorate => "no",
             _ => "unknown",
@@ -52,8 +52,6 @@ internal static class StatusText
         });
         WriteDetails(writer, report);
     }
-
-    private static string? TooManyVotes(StatusReport report) => report.Details.View.TooManyVotes;
 
     // What is not known is left out: it is no part of the answer.
     private static void WriteDetails(TextWriter writer, StatusReport report)

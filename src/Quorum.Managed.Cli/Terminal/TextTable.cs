@@ -11,16 +11,10 @@ internal static class TextTable
     public static void Write(TextWriter writer, params IReadOnlyList<string[]> rows)
     {
         int[] widths = [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Max(row => row[column].Length))];
-        StringBuilder line = new();
         foreach (string[] row in rows)
         {
-            line.Clear();
-            for (int i = 0; i < row.Length; i++)
-            {
-                line.Append(i == 0 ? "" : Gap).Append(Printable(row[i]).PadRight(widths[i]));
-            }
-
-            writer.WriteLine(line.ToString().TrimEnd());
+            IEnumerable<string> cells = row.Select((cell, column) => Printable(cell).PadRight(widths[column]));
+            writer.WriteLine(string.Join(Gap, cells).TrimEnd());
         }
     }
 
