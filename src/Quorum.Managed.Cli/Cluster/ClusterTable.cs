@@ -174,7 +174,7 @@ internal sealed class ClusterTableCommand(
     {
         FirstProcess.EndOnSignals();
         await using ClusterViewReader reader = CreateReader();
-        ClusterTable table = await ReadWholeAsync(reader, cancellationToken);
+        ClusterTable table = await ReadAsync(reader, cancellationToken);
         if (table.Doubt is { } doubt)
         {
             host.WriteError(doubt);
@@ -189,7 +189,7 @@ internal sealed class ClusterTableCommand(
     private async Task<int> FollowAsync(CancellationToken stop)
     {
         await using ClusterViewReader reader = CreateReader();
-        ClusterTable table = await ReadWholeAsync(reader, stop);
+        ClusterTable table = await ReadAsync(reader, stop);
         using LiveScreen? screen = !json && host.IsTerminal
             ? new LiveScreen(host, (width, height) => table.Build(width, height))
             : null;
@@ -206,14 +206,8 @@ internal sealed class ClusterTableCommand(
             }
 
             await Task.Delay(Pause, stop);
-            table = await ReadWholeAsync(reader, stop);
+            table = await ReadAsync(reader, stop);
         }
-    }
-
-    private async Task<ClusterTable> ReadWholeAsync(ClusterViewReader reader, CancellationToken cancellationToken)
-    {
-        ClusterTable table = await ReadAsync(reader, cancellationToken);
-        return widen is null ? table : await widen(table, cancellationToken);
     }
 
     // The reader asks the services in two steps, so each step gets a part of the time limit.
@@ -232,8 +226,9 @@ internal sealed class ClusterTableCommand(
     }
 
     // If no service answered, the whole command fails.
-    private Task<ClusterTable> ReadAsync(ClusterViewReader reader, CancellationToken cancellationToken) =>
-        AnswerLimit.AskAsync(
+    private async Task<ClusterTable> ReadAsync(ClusterViewReader reader, CancellationToken cancellationToken)
+    {
+        ClusterTable table = await AnswerLimit.AskAsync(
             options,
             async limit =>
             {
@@ -248,6 +243,8 @@ internal sealed class ClusterTableCommand(
                 return tableOf(view, _pacemaker);
             },
             cancellationToken);
+        return widen is null ? table : await widen(table, cancellationToken);
+    }
 }
 
 // Makes a larger table from one that corosync has given, by asking others.

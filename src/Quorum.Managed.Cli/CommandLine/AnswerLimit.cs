@@ -4,16 +4,14 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Cli;
 
 // One time limit for all that a command asks of a daemon that may not answer.
-internal sealed class AnswerLimit
+internal sealed class AnswerLimit(CancellationToken token)
 {
     // The share of the limit that one step gets. Two steps then end before the limit, even on a busy machine.
     private const double Part = 0.4;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
-    private AnswerLimit(CancellationToken token) => Token = token;
-
-    public CancellationToken Token { get; }
+    public CancellationToken Token => token;
 
     // The service that is being asked. The message of a timeout names it; null for several at once.
     public string? Service { get; set; }

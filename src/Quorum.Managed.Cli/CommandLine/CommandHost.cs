@@ -6,7 +6,8 @@ namespace Quorum.Managed.Cli;
 
 // What a command uses of its process: output, input and terminal. Tests pass their own. .NET's Console is not used: it
 // writes terminal escapes, and changes the terminal's settings.
-internal sealed record CommandHost
+// Out is for commands that show events: a write waits for the reader. Answers are written by TryWrite.
+internal sealed record CommandHost(TextWriter Out, TextWriter Error)
 {
     private const int FallbackWidth = 80;
     private const int FallbackHeight = 24;
@@ -24,22 +25,11 @@ internal sealed record CommandHost
     // The descriptor whose reader did not read last time. Waiting for it again would delay a simulation's script.
     private int? _unread;
 
-    public CommandHost(TextWriter output, TextWriter error)
-    {
-        Out = output;
-        Error = error;
-    }
-
     // How long a message waits for a reader that does not read: a full pipe, a stopped terminal.
     public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(1);
 
     // A write waits for as long as its reader is there.
     public static TimeSpan NoLimit => Timeout.InfiniteTimeSpan;
-
-    // For commands that show events: a write waits for the reader. Answers are written by TryWrite.
-    public TextWriter Out { get; init; }
-
-    public TextWriter Error { get; }
 
     // The descriptor that Error writes to. Null if it is none.
     public int? ErrorDescriptor { get; init; }

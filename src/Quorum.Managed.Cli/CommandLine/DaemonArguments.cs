@@ -57,7 +57,7 @@ internal sealed class DaemonArguments
     }
 }
 
-// The options of the commands that use a monitor.
+// The options of the commands that wait for quorum, or with --leader NAME for the lead in an election.
 internal sealed class MonitorArguments
 {
     // exec continues a suspended command after the next answer, so that must come soon whatever --max-staleness is.
@@ -74,11 +74,15 @@ internal sealed class MonitorArguments
         TimeSpan.Zero,
         TimeSpan.FromHours(1));
 
-    public MonitorArguments(Command command, DaemonArguments daemon)
+    private readonly Option<string?> _leader;
+
+    public MonitorArguments(Command command, DaemonArguments daemon, string leaderDescription)
     {
         _daemon = daemon;
+        _leader = new("--leader") { HelpName = "NAME", Description = leaderDescription };
         command.Add(_staleness);
         command.Add(_recovery);
+        command.Add(_leader);
     }
 
     public TimeSpan MaxStaleness(ParseResult result) =>
@@ -110,6 +114,21 @@ internal sealed class MonitorArguments
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
             throw new UsageException(e.Message);
+        }
+    }
+
+    // Null without --leader.
+    public LeaderElection? CreateElection(ParseResult result)
+    {
+        try
+        {
+            return result.GetValue(_leader) is { } name
+                ? new LeaderElection(name, new LeaderElectionOptions { Connection = Connection(result) })
+                : null;
+        }
+        catch (ArgumentException e)
+        {
+            throw new UsageException("--leader: " + e.Message);
         }
     }
 

@@ -5,29 +5,12 @@ using System.Text;
 namespace Quorum.Managed.Cli;
 
 // The bytes that this process was started with. .NET's strings would damage what is not UTF-8.
-internal sealed class ProcessImage
+// Program: the path that starts this program again. The link of the kernel leads to the program that runs, even if its
+// file was replaced. Host: what comes before the arguments, which is the program's name, and for dotnet the path of
+// quorum.dll. Environment: each variable as NAME=VALUE.
+internal sealed record ProcessImage(byte[] Program, byte[][] Host, byte[][] Arguments, byte[][] Environment)
 {
     private static readonly byte[] SelfLink = "/proc/self/exe"u8.ToArray();
-
-    private ProcessImage(byte[] program, byte[][] host, byte[][] arguments, byte[][] environment)
-    {
-        Program = program;
-        Host = host;
-        Arguments = arguments;
-        Environment = environment;
-    }
-
-    // The path that starts this program again. The link of the kernel leads to the program that runs, also when its
-    // file was replaced.
-    public byte[] Program { get; }
-
-    // What comes before the arguments: the program's name, and for dotnet the path of quorum.dll.
-    public byte[][] Host { get; }
-
-    public byte[][] Arguments { get; }
-
-    // Each as NAME=VALUE.
-    public byte[][] Environment { get; }
 
     public static ProcessImage Read(string[] arguments)
     {

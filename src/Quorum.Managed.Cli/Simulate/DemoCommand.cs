@@ -6,35 +6,8 @@ using Quorum.Managed.Testing;
 namespace Quorum.Managed.Cli;
 
 // Runs a simulated cluster and a watch of it in one process.
-internal static class DemoCommand
-{
-    public static Command Create(CommandHost host)
-    {
-        Option<double> speed = SimulateArguments.Speed("How many times faster, 0.1 to 1000.");
-        Option<bool> json = new("--json") { Description = "Print JSON, one object a line." };
-        Command command = new(
-            "demo",
-            "See quorum lost and won back in twenty seconds: a simulated cluster of three nodes, and a live watch of " +
-            "it. Needs no corosync.")
-        {
-            speed,
-            json,
-        };
-        command.SetAction((result, cancellationToken) => StopSignals.ShowAsync(
-            host,
-            async signals =>
-            {
-                await using QuorumSimulator simulator = QuorumSimulator.Start();
-                await new Demo(host, simulator, result.GetValue(speed), result.GetValue(json)).RunAsync(signals);
-                return ExitCodes.Done;
-            },
-            cancellationToken));
-        return command;
-    }
-}
-
-// One run of the demo. The story and the watch run at the same time: they show one event after another.
-internal sealed class Demo(CommandHost host, QuorumSimulator simulator, double speed, bool json)
+// The story and the watch run at the same time: they show one event after another.
+internal sealed class DemoCommand(CommandHost host, QuorumSimulator simulator, double speed, bool json)
 {
     // Twenty seconds in the life of a cluster of three nodes.
     private static readonly SimulationScript Script = SimulationScript.Parse("""
@@ -59,7 +32,31 @@ internal sealed class Demo(CommandHost host, QuorumSimulator simulator, double s
     private readonly List<string[]> _recap = [];
     private RingId? _shownRing;
 
-    public async Task RunAsync(StopSignals signals)
+    public static Command Create(CommandHost host)
+    {
+        Option<double> speed = SimulateArguments.Speed("How many times faster, 0.1 to 1000.");
+        Option<bool> json = new("--json") { Description = "Print JSON, one object a line." };
+        Command command = new(
+            "demo",
+            "See quorum lost and won back in twenty seconds: a simulated cluster of three nodes, and a live watch of " +
+            "it. Needs no corosync.")
+        {
+            speed,
+            json,
+        };
+        command.SetAction((result, cancellationToken) => StopSignals.ShowAsync(
+            host,
+            async signals =>
+            {
+                await using QuorumSimulator simulator = QuorumSimulator.Start();
+                await new DemoCommand(host, simulator, result.GetValue(speed), result.GetValue(json)).RunAsync(signals);
+                return ExitCodes.Done;
+            },
+            cancellationToken));
+        return command;
+    }
+
+    private async Task RunAsync(StopSignals signals)
     {
         bool ended;
         using (WatchDisplay display = new(host, json, _footer))

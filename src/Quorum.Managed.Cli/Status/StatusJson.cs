@@ -6,10 +6,9 @@ namespace Quorum.Managed.Cli;
 // A status report as one line of JSON.
 internal static class StatusJson
 {
-    public static void Write(TextWriter writer, StatusReport report) =>
-        writer.WriteLine(JsonFields.Line(json => WriteFields(json, report)));
+    public static void Write(TextWriter writer, StatusReport report) => writer.WriteLine(Of(report));
 
-    private static void WriteFields(Utf8JsonWriter json, StatusReport report)
+    public static string Of(StatusReport report) => JsonFields.Line(json =>
     {
         json.WriteString("state", QuorumStateNames.NameOf(report.State));
         json.WriteBoolean("quorate", report.State == QuorumState.Quorate);
@@ -39,7 +38,7 @@ internal static class StatusJson
         // The end of a lease, which no command asks for.
         json.WriteNull("validUntil");
         WriteDetails(json, report);
-    }
+    });
 
     // What is not known is left out.
     private static void WriteDetails(Utf8JsonWriter json, StatusReport report)

@@ -10,8 +10,7 @@ internal static class WaitCommand
         Command command = new(
             "wait", "Wait until this node is quorate, even if corosync has yet to start. --timeout limits the wait.");
         DaemonArguments daemon = DaemonArguments.ForQuorum(command);
-        MonitorArguments arguments = new(command, daemon);
-        LeaderArguments leader = new(
+        MonitorArguments arguments = new(
             command, daemon, "Wait until this node leads the election NAME, not only until it is quorate.");
         Option<bool> quiet = Quiet.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
@@ -20,7 +19,7 @@ internal static class WaitCommand
             bool isQuiet = result.GetValue(quiet);
             bool json = daemon.Json(result);
             await using QuorumMonitor monitor = arguments.Create(result);
-            if (leader.Create(result) is { } election)
+            if (arguments.CreateElection(result) is { } election)
             {
                 return await LeaderWait.RunAsync(
                     host, election, monitor, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);
@@ -35,7 +34,8 @@ internal static class WaitCommand
                 StatusReport report = StatusReport.Of(await WaitAsync(monitor, say, limit.Token));
                 if (!isQuiet)
                 {
-                    _ = host.TryWrite(writer => Write(writer, report, json), CommandHost.NoLimit);
+                    string line = json ? StatusJson.Of(report) : $"{QuorateText.Of(true)}, basis {report.Basis}";
+                    _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
                 }
 
                 return ExitCodes.Done;
@@ -52,7 +52,7 @@ internal static class WaitCommand
                 if (json && !isQuiet)
                 {
                     StatusReport report = StatusReport.Of(last) with { Error = CommandHost.OneLine(problem) };
-                    _ = host.TryWrite(writer => Write(writer, report, json: true), CommandHost.NoLimit);
+                    _ = host.TryWrite(writer => StatusJson.Write(writer, report), CommandHost.NoLimit);
                 }
 
                 return ExitCodes.For(last.State);
@@ -72,17 +72,5 @@ internal static class WaitCommand
         }
 
         return await quorate;
-    }
-
-    private static void Write(TextWriter writer, StatusReport report, bool json)
-    {
-        if (json)
-        {
-            StatusJson.Write(writer, report);
-        }
-        else
-        {
-            writer.WriteLine($"{QuorateText.Of(true)}, basis {report.Basis}");
-        }
     }
 }

@@ -71,15 +71,9 @@ internal static class TerminalText
     }
 
     // Spectre's own type asks .NET's Console, which changes the terminal's settings.
-    private sealed class Output(TextWriter writer, int width, int height) : IAnsiConsoleOutput
+    private sealed record Output(TextWriter Writer, int Width, int Height) : IAnsiConsoleOutput
     {
-        public TextWriter Writer => writer;
-
         public bool IsTerminal => false;
-
-        public int Width => width;
-
-        public int Height => height;
 
         public void SetEncoding(Encoding encoding)
         {

@@ -61,7 +61,10 @@ internal sealed class WatchModel
                 Add(new WatchChange(happened.Time, "connected", Connection));
                 break;
             case WatchEvent.Disconnected { Error: var error }:
-                Disconnect(error);
+                Error = error;
+                _told = new ToldMembership(before: null);
+                Votes = null;
+                Names = null;
                 SetState(happened.Time, QuorumState.Unknown);
                 Add(new WatchChange(happened.Time, "disconnected", Connection));
                 break;
@@ -93,14 +96,6 @@ internal sealed class WatchModel
             default:
                 break;
         }
-    }
-
-    private void Disconnect(string error)
-    {
-        Error = error;
-        _told = new ToldMembership(before: null);
-        Votes = null;
-        Names = null;
     }
 
     private void AddMembers(DateTimeOffset time, NodeList joined, NodeList left)
