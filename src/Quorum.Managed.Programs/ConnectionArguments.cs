@@ -15,8 +15,11 @@ internal sealed class ConnectionArguments
         $"Default: ${QuorumEndpoint.EnvironmentVariable}, else automatic.",
         QuorumEndpoint.Parse);
 
-    private readonly Option<string?> _sharedMemory = ParsedOption.AbsolutePath(
-        "--shm-dir", "DIRECTORY", "Where the daemon's /dev/shm is mounted here. Default: /dev/shm.");
+    private readonly Option<string?> _sharedMemory = ParsedOption.Create<string?>(
+        "--shm-dir",
+        "DIRECTORY",
+        "Where the daemon's /dev/shm is mounted here. Default: /dev/shm.",
+        ParsedOption.ParseAbsolutePath);
 
     private readonly Option<uint[]?> _trustedUids = ParsedOption.Uids(
         "--trust-uid", "Trust a listener that runs as this uid, besides root and yourself; can be repeated.");

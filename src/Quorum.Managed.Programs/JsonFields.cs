@@ -93,6 +93,18 @@ internal static class JsonFields
         }
     }
 
+    public static void WriteTime(this Utf8JsonWriter json, string name, DateTimeOffset? value)
+    {
+        if (value is { } time)
+        {
+            json.WriteString(name, time);
+        }
+        else
+        {
+            json.WriteNull(name);
+        }
+    }
+
     // With three decimal places at most.
     public static void WriteNumber(this Utf8JsonWriter json, string name, double? value)
     {

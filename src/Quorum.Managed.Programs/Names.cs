@@ -22,13 +22,7 @@ internal static class Names
         (VoteQuorumFlags.DeviceHasExtraInfo, "device_has_extra_info"),
     ];
 
-    public static string Of(QuorumUnknownReason reason) => Camel(reason.ToString());
-
-    public static string Of(ClusterNodeState state) => Camel(state.ToString());
-
-    public static string Of(ClusterPartKind kind) => Camel(kind.ToString());
-
-    public static string Of(ProblemKind kind) => Camel(kind.ToString());
+    public static string Of(Enum value) => Camel(value.ToString());
 
     // In corosync.conf's words where it has one. Bits without a name are one hexadecimal number.
     public static IEnumerable<string> Of(VoteQuorumFlags flags)

@@ -64,13 +64,8 @@ internal static class ParsedOption
                 : throw new FormatException(
                     $"'{text}' must be between {Durations.Format(least)} and {Durations.Format(most)}."));
 
-    public static Option<string?> AbsolutePath(string name, string helpName, string description) => Create<string?>(
-        name,
-        helpName,
-        description,
-        static text => Path.IsPathRooted(text)
-            ? text
-            : throw new FormatException($"'{text}' is not an absolute path."));
+    public static string ParseAbsolutePath(string text) =>
+        Path.IsPathRooted(text) ? text : throw new FormatException($"'{text}' is not an absolute path.");
 
     // The monitor has the same limits as these two options.
     public static Option<TimeSpan?> MaxStaleness() => Duration(

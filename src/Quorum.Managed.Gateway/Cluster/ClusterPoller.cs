@@ -14,7 +14,7 @@ internal sealed class ClusterPoller : IAsyncDisposable
 
     private readonly KeptConnection<CmapConnection> _statistics;
     private readonly WakeUp _wake = new();
-    private PolledCluster _latest = PolledCluster.Empty;
+    private PolledCluster _latest = new(new ClusterView(), []);
 
     public ClusterPoller(CorosyncConnectionOptions options, TimeSpan interval)
     {
@@ -74,8 +74,6 @@ internal sealed class ClusterPoller : IAsyncDisposable
 // What the services around quorum reported last. All clients get the same object. Immutable.
 internal sealed record PolledCluster(ClusterView View, IReadOnlyList<LinkStatistics> Statistics)
 {
-    public static PolledCluster Empty { get; } = new(new ClusterView(), []);
-
     // How long it took to read them. Null if nothing was read yet.
     public TimeSpan? Duration { get; init; }
 

@@ -33,7 +33,7 @@ internal sealed class NodeWatch(
     public bool IsAlive => _sinceBeat.Elapsed < LongestBeat;
 
     // Call this before the server stops. Otherwise the server would wait for the readers of events.
-    public void EndEvents() => Publish(static last => new StatusEvent(last.Number, last.Bytes, isLast: true));
+    public void EndEvents() => Publish(static last => new StatusEvent(last.Number, last.Bytes, IsLast: true));
 
     public override void Dispose()
     {
@@ -41,7 +41,7 @@ internal sealed class NodeWatch(
         monitors.Alone.Changed -= OnChanged;
         foreach (ILeaderElection election in leaders.Elections)
         {
-            election.Changed -= OnLeaderChanged;
+            election.Changed -= OnChanged;
         }
 
         base.Dispose();
@@ -53,7 +53,7 @@ internal sealed class NodeWatch(
         monitors.Alone.Changed += OnChanged;
         foreach (ILeaderElection election in leaders.Elections)
         {
-            election.Changed += OnLeaderChanged;
+            election.Changed += OnChanged;
         }
 
         try
@@ -120,7 +120,5 @@ internal sealed class NodeWatch(
         }
     }
 
-    private void OnChanged(object? sender, QuorumSnapshot snapshot) => _wake.Set();
-
-    private void OnLeaderChanged(object? sender, LeaderInfo? leader) => _wake.Set();
+    private void OnChanged(object? sender, object? change) => _wake.Set();
 }

@@ -64,15 +64,9 @@ internal static class EventStream
 }
 
 // A status that is shared by all readers, so that its bytes are created only once. Next completes when there is a newer
-// status. isLast: there will be no more.
-internal sealed class StatusEvent(long number, byte[] bytes, bool isLast = false)
+// status. IsLast: there will be no more.
+internal sealed record StatusEvent(long Number, byte[] Bytes, bool IsLast = false)
 {
-    public long Number => number;
-
-    public byte[] Bytes => bytes;
-
-    public bool IsLast => isLast;
-
     public TaskCompletionSource Next { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public static byte[] Message(string name, long? id, byte[] json)

@@ -45,18 +45,19 @@ internal sealed class GatewayMetrics(
         FillVotes(factory, snapshot, cluster.View);
         if (cluster.Explain(snapshot)?.VotesToSpare is { } spare)
         {
-            Gauge(factory, "quorum_votes_to_spare", "Votes that can go before quorum is lost; missing ones below zero.")
+            factory.CreateGauge(
+                "quorum_votes_to_spare", "Votes that can go before quorum is lost; missing ones below zero.")
                 .Set(spare);
         }
 
         foreach (ILeaderElection election in leaders.Elections)
         {
-            Gauge(factory, "quorum_leader", "Whether this node leads in an election.", "election")
+            factory.CreateGauge("quorum_leader", "Whether this node leads in an election.", "election")
                 .WithLabels(election.Name).Set(leaders.LeadsHere(election) ? 1 : 0);
         }
 
-        Gauge failed = Gauge(
-            factory, "quorum_output_failed", "Whether an address, a state file or the command fails.", "output");
+        Gauge failed = factory.CreateGauge(
+            "quorum_output_failed", "Whether an address, a state file or the command fails.", "output");
         foreach ((string output, string? problem) in outputs.All)
         {
             failed.WithLabels(output).Set(problem is null ? 0 : 1);
@@ -69,9 +70,10 @@ internal sealed class GatewayMetrics(
 
     private void FillState(MetricFactory factory, QuorumSnapshot snapshot)
     {
-        Gauge(factory, "ha_cluster_corosync_quorate", "Whether the node is quorate: 1, or 0 for not and for unknown.")
+        factory.CreateGauge(
+            "ha_cluster_corosync_quorate", "Whether the node is quorate: 1, or 0 for not and for unknown.")
             .Set(snapshot.IsQuorate ? 1 : 0);
-        Gauge states = Gauge(factory, "quorum_state", "1 for the state that holds, 0 for the others.", "state");
+        Gauge states = factory.CreateGauge("quorum_state", "1 for the state that holds, 0 for the others.", "state");
         Counter transitions = factory.CreateCounter(
             "quorum_transitions_total", "How often each state was reached since the gateway started.", "state");
         foreach (QuorumState state in States)
@@ -80,15 +82,13 @@ internal sealed class GatewayMetrics(
             transitions.WithLabels(QuorumStateNames.NameOf(state)).IncTo(history.Transitions(state));
         }
 
-        Gauge lease = Gauge(
-            factory,
+        Gauge lease = factory.CreateGauge(
             "quorum_lease_remaining_seconds",
             "How long quorate holds if nothing more is heard; 0 if it does not.");
         lease.Set(monitors.Alone.LeaseRemaining?.TotalSeconds ?? 0);
         if (snapshot.IsExclusive is { } isExclusive)
         {
-            Gauge(
-                factory,
+            factory.CreateGauge(
                 "quorum_exclusive",
                 "Whether no other side of the cluster can be quorate too; missing unless the node is quorate.")
                 .Set(isExclusive ? 1 : 0);
@@ -96,14 +96,15 @@ internal sealed class GatewayMetrics(
 
         if (monitors.Ready.ConfirmationAge is { } age)
         {
-            Gauge(factory, "quorum_confirmation_age_seconds", "Time since corosync last confirmed the state.")
+            factory.CreateGauge("quorum_confirmation_age_seconds", "Time since corosync last confirmed the state.")
                 .Set(age.TotalSeconds);
         }
 
-        Gauge(factory, "quorum_members", "Nodes in the membership that was last known.").Set(snapshot.Members.Count);
+        factory.CreateGauge("quorum_members", "Nodes in the membership that was last known.")
+            .Set(snapshot.Members.Count);
         if (snapshot.RingId is { } ring)
         {
-            Gauge(factory, "quorum_ring_sequence", "Sequence number of the membership that was last known.")
+            factory.CreateGauge("quorum_ring_sequence", "Sequence number of the membership that was last known.")
                 .Set(ring.Sequence);
         }
     }
@@ -113,23 +114,22 @@ internal sealed class GatewayMetrics(
     {
         if (view.Votes is { } votes)
         {
-            Gauge counted = Gauge(
-                factory, "ha_cluster_corosync_quorum_votes", "Cluster quorum votes; one line per type.", "type");
+            Gauge counted = factory.CreateGauge(
+                "ha_cluster_corosync_quorum_votes", "Cluster quorum votes; one line per type.", "type");
             counted.WithLabels("expected_votes").Set(votes.Expected);
             counted.WithLabels("highest_expected").Set(votes.HighestExpected);
             counted.WithLabels("total_votes").Set(votes.Total);
             counted.WithLabels("quorum").Set(votes.Quorum);
         }
 
-        Gauge memberVotes = Gauge(
-            factory,
+        Gauge memberVotes = factory.CreateGauge(
             "ha_cluster_corosync_member_votes",
             "How many votes each member node has contributed with to the current quorum.",
             "local",
             "node",
             "node_id");
-        Gauge members = Gauge(
-            factory, "quorum_node_member", "Whether a configured node is a member.", "node", "node_id");
+        Gauge members = factory.CreateGauge(
+            "quorum_node_member", "Whether a configured node is a member.", "node", "node_id");
         foreach (ClusterNode node in view.Nodes)
         {
             string id = node.Id.ToString();
@@ -149,7 +149,7 @@ internal sealed class GatewayMetrics(
                 .Set(all.Flags.HasFlag(VoteQuorumFlags.DeviceCastsVote) ? all.DeviceVotes : 0);
         }
 
-        Gauge(factory, "quorum_cluster_info", "1, with the cluster's name and transport.", "cluster", "transport")
+        factory.CreateGauge("quorum_cluster_info", "1, with the cluster's name and transport.", "cluster", "transport")
             .WithLabels(view.ClusterName ?? "", view.Transport ?? "").Set(1);
     }
 
@@ -164,8 +164,7 @@ internal sealed class GatewayMetrics(
         }
 
         ClusterView view = cluster.View;
-        Gauge rings = Gauge(
-            factory,
+        Gauge rings = factory.CreateGauge(
             "ha_cluster_corosync_rings",
             "The status of each Corosync ring; 1 means healthy, 0 means faulty.",
             "ring_id",
@@ -184,11 +183,12 @@ internal sealed class GatewayMetrics(
                 OwnAddress(view, ring.First())).Set(isHealthy ? 1 : 0);
         }
 
-        Gauge(factory, "ha_cluster_corosync_ring_errors", "The total number of faulty corosync rings.").Set(faulty);
+        factory.CreateGauge("ha_cluster_corosync_ring_errors", "The total number of faulty corosync rings.")
+            .Set(faulty);
         string[] labels = ["node", "node_id", "link"];
-        Gauge up = Gauge(factory, "quorum_link_up", "Whether a link to another node works.", labels);
-        Gauge mtu = Gauge(factory, "quorum_link_mtu_bytes", "Bytes of a packet on the link.", labels);
-        Gauge latency = Gauge(factory, "quorum_link_latency_seconds", "Mean latency that knet measures.", labels);
+        Gauge up = factory.CreateGauge("quorum_link_up", "Whether a link to another node works.", labels);
+        Gauge mtu = factory.CreateGauge("quorum_link_mtu_bytes", "Bytes of a packet on the link.", labels);
+        Gauge latency = factory.CreateGauge("quorum_link_latency_seconds", "Mean latency that knet measures.", labels);
         Counter downs = factory.CreateCounter("quorum_link_down_total", "How often the link went down.", labels);
         foreach (ClusterLink link in links)
         {
@@ -219,10 +219,10 @@ internal sealed class GatewayMetrics(
     private static void FillParts(MetricFactory factory, ClusterView view)
     {
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        Gauge missing = Gauge(
-            factory, "quorum_part_missing", "Whether a service of corosync could not be read.", "part");
-        Gauge age = Gauge(
-            factory, "quorum_part_age_seconds", "Time since a service of corosync was read.", "part");
+        Gauge missing = factory.CreateGauge(
+            "quorum_part_missing", "Whether a service of corosync could not be read.", "part");
+        Gauge age = factory.CreateGauge(
+            "quorum_part_age_seconds", "Time since a service of corosync was read.", "part");
         foreach (ClusterPart part in view.Parts)
         {
             missing.WithLabels(Names.Of(part.Kind)).Set(part.IsMissing ? 1 : 0);
@@ -236,10 +236,10 @@ internal sealed class GatewayMetrics(
     // ha_cluster_exporter asks its sources during the scrape. Here it is the last time that they were asked.
     private static void FillSources(MetricFactory factory, PolledCluster cluster, PacemakerReading? reading)
     {
-        Gauge durations = Gauge(
-            factory, "ha_cluster_scrape_duration_seconds", "How long the last reading of a source took.", "collector");
-        Gauge successes = Gauge(
-            factory, "ha_cluster_scrape_success", "Whether the last reading of a source succeeded.", "collector");
+        Gauge durations = factory.CreateGauge(
+            "ha_cluster_scrape_duration_seconds", "How long the last reading of a source took.", "collector");
+        Gauge successes = factory.CreateGauge(
+            "ha_cluster_scrape_success", "Whether the last reading of a source succeeded.", "collector");
         if (cluster.Duration is { } duration)
         {
             Set("corosync", duration, !cluster.View.Parts.Any(static part => part.IsMissing));
@@ -256,7 +256,4 @@ internal sealed class GatewayMetrics(
             successes.WithLabels(source).Set(isRead ? 1 : 0);
         }
     }
-
-    private static Gauge Gauge(MetricFactory factory, string name, string help, params string[] labels) =>
-        factory.CreateGauge(name, help, labels);
 }

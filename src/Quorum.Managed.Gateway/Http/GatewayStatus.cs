@@ -50,7 +50,7 @@ internal sealed class GatewayStatus(
     public string Outline(QuorumSnapshot ready, QuorumSnapshot alone)
     {
         PolledCluster cluster = poller.Latest with { Statistics = [] };
-        return string.Join('\n', cluster.View.Parts.Select(static part => Code(part.Error)))
+        return string.Join('\n', cluster.View.Parts.Select(static part => FailureCodes.Of(part.Error)))
             + OutlineOf(ready) + OutlineOf(alone) + outputs.Text + pacemaker.ProblemOf(cluster.View)
             + string.Join(
                 '\n', leaders.Elections.Select(election => $"{leaders.LeadsHere(election)} {election.Leader}"))
@@ -82,15 +82,7 @@ internal sealed class GatewayStatus(
         json.WriteNumber("node", leader?.NodeId.Value);
         json.WriteString("name", leader?.NodeName);
         json.WriteString("value", leader?.Value);
-        if (leader is null)
-        {
-            json.WriteNull("since");
-        }
-        else
-        {
-            json.WriteString("since", leader.Since);
-        }
-
+        json.WriteTime("since", leader?.Since);
         json.WriteString("error", election.Error?.Message);
     }
 
@@ -98,11 +90,6 @@ internal sealed class GatewayStatus(
         CultureInfo.InvariantCulture,
         $"{StateReason.Of(snapshot)} {snapshot.RingId} {snapshot.RingSequence} {string.Join(' ', snapshot.Members)} " +
         $"{snapshot.IsChanging} {snapshot.IsExclusive} {snapshot.Basis}\n");
-
-    private static string Code(Exception? error) =>
-        error is QuorumException { Stage: var stage, Error: var code, Errno: var errno }
-            ? string.Create(CultureInfo.InvariantCulture, $"{stage} {code} {errno}")
-            : error?.GetType().Name ?? "";
 
     // Writes the state that the state file and the command get, in the same fields. Writes null if nothing needs its
     // own lease.
@@ -132,15 +119,7 @@ internal sealed class GatewayStatus(
         json.WriteString("since", snapshot.Since);
         json.WriteNumber("ageSeconds", monitor.ConfirmationAge?.TotalSeconds);
         json.WriteString("basis", QuorumStateNames.NameOf(snapshot.Basis));
-        if (now + left is { } validUntil)
-        {
-            json.WriteString("validUntil", validUntil);
-        }
-        else
-        {
-            json.WriteNull("validUntil");
-        }
-
+        json.WriteTime("validUntil", now + left);
         json.WriteNumber("leaseRemainingSeconds", left?.TotalSeconds);
         json.WriteBoolean("exclusive", snapshot.IsExclusive);
         json.WriteBoolean("changing", snapshot.IsChanging);

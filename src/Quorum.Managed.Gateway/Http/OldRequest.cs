@@ -33,7 +33,7 @@ internal static class OldRequest
         {
             input.AdvanceTo(read.Buffer.End);
             connection.Transport =
-                new Exchange(PipeReader.Create(new ReadOnlySequence<byte>(request)), connection.Transport.Output);
+                new DuplexPipe(PipeReader.Create(new ReadOnlySequence<byte>(request)), connection.Transport.Output);
         }
         else
         {
@@ -55,6 +55,4 @@ internal static class OldRequest
             ? [.. line, .. " HTTP/1.0\r\n\r\n"u8]
             : null;
     }
-
-    private sealed record Exchange(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
@@ -14,8 +15,7 @@ internal sealed class OutputClaims : IDisposable
     private static readonly TimeSpan Renewal = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Lock _lock = new();
-    private readonly List<IDisposable> _held = [];
+    private readonly ConcurrentQueue<IDisposable> _held = [];
 
     // Returns false if another gateway keeps this file.
     public bool TryTakeFile(string path) => TryLock(path) && !IsRenewed(path);
@@ -42,9 +42,9 @@ internal sealed class OutputClaims : IDisposable
 
     public void Dispose()
     {
-        lock (_lock)
+        foreach (IDisposable claim in _held)
         {
-            _held.ForEach(static each => each.Dispose());
+            claim.Dispose();
         }
     }
 
@@ -116,11 +116,7 @@ internal sealed class OutputClaims : IDisposable
     private T Hold<T>(T claim)
         where T : IDisposable
     {
-        lock (_lock)
-        {
-            _held.Add(claim);
-        }
-
+        _held.Enqueue(claim);
         return claim;
     }
 }

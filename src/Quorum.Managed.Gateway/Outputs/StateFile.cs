@@ -40,7 +40,7 @@ internal sealed class StateFile(
     {
         monitors.Ready.Changed += OnChanged;
         monitors.Alone.Changed += OnChanged;
-        election?.Changed += OnLeaderChanged;
+        election?.Changed += OnChanged;
         _thread = new Thread(Run) { IsBackground = true, Name = "state file" };
         _thread.Start();
         return Task.CompletedTask;
@@ -50,7 +50,7 @@ internal sealed class StateFile(
     {
         monitors.Ready.Changed -= OnChanged;
         monitors.Alone.Changed -= OnChanged;
-        election?.Changed -= OnLeaderChanged;
+        election?.Changed -= OnChanged;
         _stopping = true;
         _wake.Set();
         if (_thread is not null)
@@ -70,9 +70,7 @@ internal sealed class StateFile(
         }
     }
 
-    private void OnChanged(object? sender, QuorumSnapshot snapshot) => _wake.Set();
-
-    private void OnLeaderChanged(object? sender, LeaderInfo? leader) => _wake.Set();
+    private void OnChanged(object? sender, object? change) => _wake.Set();
 
     private void Run()
     {

@@ -8,9 +8,8 @@ namespace Quorum.Managed.Programs;
 // The one reader of crm_mon's XML. What it does not know is skipped.
 //
 // Source: the schemas in /usr/share/pacemaker/api, and answers of Pacemaker 2.1.5 and 3.0.0.
-internal sealed class CrmMonReader
+internal sealed class CrmMonReader(XmlReader xml)
 {
-    private readonly XmlReader _xml;
     private readonly List<PacemakerNode> _nodes = [];
     private readonly List<PacemakerNode> _remoteNodes = [];
     private readonly List<(string Target, string? Status, Fencing Fencing)> _fencings = [];
@@ -25,8 +24,6 @@ internal sealed class CrmMonReader
     private PacemakerView _view = new();
     private string? _code;
     private bool _runs;
-
-    private CrmMonReader(XmlReader xml) => _xml = xml;
 
     // also: gets the section's name and the reader at each element, of which it may read attributes. Throws
     // XmlException where the XML is broken.
@@ -85,7 +82,7 @@ internal sealed class CrmMonReader
     // The sections are children of the root. An element <node> stands in several of them.
     private void ReadElement(string section)
     {
-        switch (_xml.Depth, section, _xml.Name)
+        switch (xml.Depth, section, xml.Name)
         {
             case (1, "status", _):
                 _code = Text("code");
@@ -97,14 +94,14 @@ internal sealed class CrmMonReader
                 _view = _view with { ListsServices = true };
                 break;
             case (2, "summary", "current_dc"):
-                _view = _view with { IsStarting = _xml.GetAttribute("present") is "false" };
+                _view = _view with { IsStarting = xml.GetAttribute("present") is "false" };
                 break;
             case (2, "summary", "cluster_options"):
                 _view = _view with
                 {
                     IsInMaintenance = Is("maintenance-mode"),
                     StopsAll = Is("stop-all-resources"),
-                    HasFencing = (_xml.GetAttribute("fencing-enabled") ?? _xml.GetAttribute("stonith-enabled"))
+                    HasFencing = (xml.GetAttribute("fencing-enabled") ?? xml.GetAttribute("stonith-enabled"))
                         is not "false",
                 };
                 break;
@@ -115,18 +112,18 @@ internal sealed class CrmMonReader
                 ReadResource();
                 break;
             case (2, "failures", "failure"):
-                _failures.Add(FailureOf(_xml));
+                _failures.Add(FailureOf(xml));
                 break;
             // Agents that fence by storage give a node its disks back when it joins: "on" is no fencing.
-            case (2, "fence_history", "fence_event") when _xml.GetAttribute("action") is not "on":
+            case (2, "fence_history", "fence_event") when xml.GetAttribute("action") is not "on":
                 // A client is a program's name and its process id.
                 Fencing fencing = new(
-                    Text("client").Split('.')[0], Text("origin"), TimeOf(_xml.GetAttribute("completed")))
+                    Text("client").Split('.')[0], Text("origin"), TimeOf(xml.GetAttribute("completed")))
                 {
-                    Delegate = _xml.GetAttribute("delegate"),
-                    Error = WordsOf(_xml, "exit-reason"),
+                    Delegate = xml.GetAttribute("delegate"),
+                    Error = WordsOf(xml, "exit-reason"),
                 };
-                _fencings.Add((Text("target"), _xml.GetAttribute("status"), fencing));
+                _fencings.Add((Text("target"), xml.GetAttribute("status"), fencing));
                 break;
             default:
                 break;
@@ -144,10 +141,10 @@ internal sealed class CrmMonReader
             IsUnclean = Is("unclean"),
             IsPending = Is("pending"),
             IsShuttingDown = Is("shutdown"),
-            BadHealth = _xml.GetAttribute("health") is "green" ? null : _xml.GetAttribute("health"),
-            IsGuest = _xml.GetAttribute("id_as_resource") is not null,
+            BadHealth = xml.GetAttribute("health") is "green" ? null : xml.GetAttribute("health"),
+            IsGuest = xml.GetAttribute("id_as_resource") is not null,
         };
-        string? type = _xml.GetAttribute("type");
+        string? type = xml.GetAttribute("type");
         if (type is "remote")
         {
             _remoteNodes.Add(node);
@@ -161,24 +158,24 @@ internal sealed class CrmMonReader
 
     private void ReadResource()
     {
-        while (_parents.TryPeek(out Parent top) && top.Depth >= _xml.Depth)
+        while (_parents.TryPeek(out Parent top) && top.Depth >= xml.Depth)
         {
             _ = _parents.Pop();
         }
 
         Parent parent = _parents.TryPeek(out Parent outer) ? outer : new Parent(0, "", "", null, false, false);
         string id = Text("id");
-        string? target = _xml.GetAttribute("target_role");
+        string? target = xml.GetAttribute("target_role");
         Parent self = parent with
         {
-            Depth = _xml.Depth,
+            Depth = xml.Depth,
             IsDisabled = parent.IsDisabled || Is("disabled")
                 || string.Equals(target, "Stopped", StringComparison.OrdinalIgnoreCase),
             // Only the role shows that a bundle is promotable.
             NeedsPromotion = (parent.NeedsPromotion || Is("multi_state") || Text("role") is "Unpromoted" or "Slave")
                 && target is not ("Unpromoted" or "Slave"),
         };
-        if (_xml.Name is "resource")
+        if (xml.Name is "resource")
         {
             _resources.Add(new PacemakerResource(id, Text("resource_agent"), Text("role"), _places = [])
             {
@@ -198,12 +195,12 @@ internal sealed class CrmMonReader
                 _parents.Push(_parents.Pop() with { IsDisabled = true });
             }
         }
-        else if (_xml.Name is "node")
+        else if (xml.Name is "node")
         {
             _places.Add(Text("name"));
         }
 
-        _parents.Push(_xml.Name switch
+        _parents.Push(xml.Name switch
         {
             "clone" => self with { CloneId = id },
             // A clone numbers its groups: web:0, web:1.
@@ -231,9 +228,9 @@ internal sealed class CrmMonReader
             node with { IsUnknown = view.IsStarting, Fencings = NodeFencings.Of(fencings[node.Name]) });
     }
 
-    private bool Is(string attribute) => _xml.GetAttribute(attribute) is "true";
+    private bool Is(string attribute) => xml.GetAttribute(attribute) is "true";
 
-    private string Text(string attribute) => _xml.GetAttribute(attribute) ?? "";
+    private string Text(string attribute) => xml.GetAttribute(attribute) ?? "";
 
     private readonly record struct Parent(
         int Depth, string GroupId, string CloneId, Replica? Replica, bool NeedsPromotion, bool IsDisabled);
