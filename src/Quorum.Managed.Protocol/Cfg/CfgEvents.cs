@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorum.Managed.Protocol.Cfg;
 
 namespace Quorum.Managed.Protocol;
@@ -38,9 +37,6 @@ public readonly record struct TestShutdownEvent(CfgShutdownFlags Flags) : IWireE
 /// Source: corosync_cfg_try_shutdown(3) (<c>corosync_cfg_shutdown_flags_t</c>), protocol-docs/cfg.md, "TESTSHUTDOWN
 /// event".
 /// </remarks>
-[SuppressMessage("Naming", "CA1711:Identifiers should not have incorrect suffix", Justification = "corosync's term.")]
-[SuppressMessage("Naming", "CA1726:Use preferred terms", Justification = "corosync's term.")]
-[SuppressMessage("Design", "CA1008:Enums should have zero value", Justification = "corosync's name of the value 0.")]
 public enum CfgShutdownFlags
 {
     /// <summary>It stops only if all agree (COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST).</summary>

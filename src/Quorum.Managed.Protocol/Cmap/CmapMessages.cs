@@ -99,9 +99,7 @@ public readonly record struct CmapGetResponse(CorosyncError Error, CmapValue Val
 /// </remarks>
 public readonly record struct CmapGetNumberRequest : IWireRequest<CmapGetNumberResponse>
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="key">The key, 1 to 255 bytes in UTF-8, without a NUL.</param>
-    /// <exception cref="ArgumentException">The key cannot be sent.</exception>
+    /// <inheritdoc cref="CmapGetRequest(string)"/>
     public CmapGetNumberRequest(string key) => Key = CmapKeys.Checked(key, nameof(key));
 
     /// <inheritdoc/>

@@ -14,9 +14,7 @@ public readonly record struct GetInfoRequest(NodeId NodeId) : IWireRequest<GetIn
     /// <inheritdoc/>
     public static int ResponseId => 1;
 
-    /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.NotExist"/>, if the node is not known.
-    /// </summary>
+    /// <inheritdoc cref="Cfg.GetNodeAddressesRequest.IsAnswer"/>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.NotExist;
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
