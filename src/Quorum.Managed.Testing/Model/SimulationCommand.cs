@@ -81,11 +81,15 @@ public sealed class SimulationCommand
         ["quorate", "no"] => static cluster => cluster.SetQuorate(false),
         ["quorate", "votes"] => static cluster => cluster.SetQuorate(null),
         ["quorate", ..] => throw new FormatException("quorate takes yes, no or votes."),
-        ["say", ..] => static _ => { },
+        ["say", ..] => ChangeNothing,
         _ => throw new FormatException(
             $"'{text}' is not a command; the commands are "
             + "join, leave, kill, restart, partition, heal, expected, quorate and say."),
     };
+
+    private static void ChangeNothing(SimulatedCluster cluster)
+    {
+    }
 
     private static Action<SimulatedCluster> OnNode(string[] words, Action<SimulatedCluster, uint> apply)
     {
