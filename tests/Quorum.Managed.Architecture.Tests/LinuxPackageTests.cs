@@ -98,10 +98,12 @@ public sealed class LinuxPackageTests
     private const string Version = "9.8.7-rc-1";
     private const string RuntimeNotice = "A notice that comes with the runtime";
 
-    // Gives the licences to each stand-in in the folder $1, as the build does for a real program.
+    // Splits off the symbols and adds the licences in the folder $1, as the build does for real programs.
     private const string AddNotices =
         $"""
         cd "$1"
+        objcopy --only-keep-debug libquorum.so.5 libquorum.so.5.dbg
+        strip libquorum.so.5
         mkdir -p runtime/1.0
         echo {RuntimeNotice} >runtime/1.0/THIRD-PARTY-NOTICES.TXT
         for file in quorum quorum-gateway libquorum.so.5; do
@@ -110,7 +112,6 @@ public sealed class LinuxPackageTests
             "$0"/deploy/notices/write.sh $static runtime/1.0 >text
             objcopy --add-section .notices=text $file
         done
-        objcopy --only-keep-debug libquorum.so.5 libquorum.so.5.dbg
         """;
 
     private string _folder = null!;
@@ -343,7 +344,7 @@ public sealed class LinuxPackageTests
         File.Copy(gateway, Path.Combine(programs, "quorum-gateway"));
         // rpm finds what a library provides by this name.
         await RunAsync(
-            "gcc", "-shared", "-s", "-Wl,-soname,libquorum.so.5,--no-as-needed", "-x", "c", "/dev/null", "-lc",
+            "gcc", "-shared", "-g", "-Wl,-soname,libquorum.so.5,--no-as-needed", "-x", "c", "/dev/null", "-lc",
             "-o", Path.Combine(programs, "libquorum.so.5"));
         await RunAsync("bash", "-ec", AddNotices, Repository.Root, programs);
         await RunAsync(
