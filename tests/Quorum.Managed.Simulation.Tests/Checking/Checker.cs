@@ -141,13 +141,14 @@ internal sealed partial class Checker(World world)
             whole = counts ? Moment.Later(whole, ring.WholeAt) : whole;
         }
 
-        // The two exceptions of docs/lease.md, "What it rests on", in which copies of a token can pass as fresh.
-        TimeSpan copy = Cluster.ReloadedAt is not null && (client.LastTiming != node.Timing
-                || whole - Moment.Later(Cluster.ReloadedAt, client.TimingChangedAt) < node.Timing.Token)
-            ? world.Setup.Longest.Token
-            : whole - Cluster.TokenHarmedAt < node.Timing.Token ? node.Timing.Hold : TimeSpan.Zero;
+        // The exception of docs/lease.md, "What it rests on", in which a copy of a token can pass as fresh.
+        TimeSpan copy = whole - Cluster.TokenHarmedAt < node.Timing.Token ? node.Timing.Hold : TimeSpan.Zero;
         (TimeSpan shortest, TimeSpan longest) = client.ConsensusWithin(ReloadSpread);
-        return whole + WithDrift(IsLearningTimeouts(client) ? longest : shortest) - LeaseMargin + copy;
+        Moment end = whole + WithDrift(IsLearningTimeouts(client) ? longest : shortest);
+
+        // A term keeps the lease that it had when shorter timeouts were read.
+        Moment before = whole < client.TimingChangedAt ? whole : client.TimingChangedAt;
+        return (client.IsElection ? Moment.Later(end, before + WithDrift(longest)) : end) - LeaseMargin + copy;
     }
 
     private static bool IsLearningTimeouts(Client client) =>

@@ -176,9 +176,7 @@ internal sealed class Faults(World world)
                     each.Daemon?.Reload();
                 }
 
-                // Monitors read the timeouts every 10 s, and cannot tell the tokens apart until then.
-                Cluster.ReloadedAt = Scheduler.Now;
-                Cluster.Disturb(TimeSpan.FromSeconds(10));
+                Cluster.Disturb();
                 return $"a reload sets the token timeout to {Story.Of(setup.Reloaded.Token)}";
             case Fault.StatisticsCleared when node.Daemon is { Runs: true } daemon:
                 daemon.Totem.Counters = new Counters();

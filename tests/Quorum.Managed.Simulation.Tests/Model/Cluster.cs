@@ -32,8 +32,6 @@ internal sealed class Cluster
     // When it last did either.
     public Moment? TokenHarmedAt { get; private set; }
 
-    public Moment? ReloadedAt { get; set; }
-
     // The last fault, repair or new ring; in the future while a fault lasts that keeps any side from working.
     public Moment DisturbedUntil { get; private set; }
 

@@ -153,6 +153,22 @@ public sealed class StrictRunTests : MonitorFixture
             Throws.InvalidOperationException.With.Message.Contains("Leased"));
     }
 
+    // The tokens keep their distance. By the new timeouts that is the distance of copies.
+    [Test]
+    public async Task Copies_of_a_token_renew_no_lease_just_after_a_reload_has_shortened_the_timeouts()
+    {
+        await using QuorumMonitor monitor = await StartAsync();
+        long end = monitor.Current.LeaseEnd!.Value;
+
+        Daemon.Timing = LeaseScene.TimingOf(2920, 3504, 695, 546);
+        _sinceToken = TimeSpan.Zero;
+        while (monitor.Current.LeaseEnd is { } next)
+        {
+            Assert.That(next, Is.LessThanOrEqualTo(end));
+            await PassStepAsync(tokens: true);
+        }
+    }
+
     // Until it knows the timeouts, the monitor asks every 5 s.
     [Test]
     public async Task A_first_notification_that_comes_late_ends_the_long_pause()
