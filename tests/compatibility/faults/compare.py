@@ -45,10 +45,12 @@ INTENDED = [
     ('*-alarm', 'emergency stop', 'never', 'on a loss'),
     # Work that has outlived its grace no longer holds up the end of the process.
     ('host-hung', 'wrote for', 'longer', 'shorter'),
-    # At a planned stop the host waits for work while its term lasts. Work that is abandoned in the end is a failure.
-    ('host-hung', 'exit code', '0', '1'),
+    # At a planned stop the host waits for slow work.
     ('host-slow-*', 'completed at its stop', 'never', 'Main, batch, saving'),
 ]
+
+# Only without a fault does hung work still have its term at the stop. The host waits for it, and then fails.
+INTENDED_WITHOUT_A_FAULT = [('host-hung', 'wrote for', 'shorter', 'longer'), ('host-hung', 'exit code', '0', '1')]
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
@@ -299,7 +301,7 @@ def play(fault, releases):
             for trial in trials]
 
 
-def differences(former, today):
+def differences(former, today, intended):
     """The values of both releases by program and fact, where they differ without intent."""
     found = {}
     for program in sorted(former.keys() | today.keys()):
@@ -314,7 +316,7 @@ def differences(former, today):
                     ('longer', 'shorter') if values[0] > values[1] else ('shorter', 'longer'))
             if kinds[0] != kinds[1] and not any(
                     fnmatch.fnmatch(program, programs) and tuple(rest) == (fact, *kinds)
-                    for programs, *rest in INTENDED):
+                    for programs, *rest in intended):
                 found[program, fact] = values
     return found
 
@@ -328,7 +330,7 @@ def compare(fault, releases, verbose):
                 print(f'  {program}: ' + '; '.join(
                     f'{fact} {former.get(program, {}).get(fact, "never")} | {value}'
                     for fact, value in today[program].items()))
-        found = differences(former, today)
+        found = differences(former, today, INTENDED + ([] if FAULTS[fault] else INTENDED_WITHOUT_A_FAULT))
         lasting = found if lasting is None else {key: found[key] for key in found if key in lasting}
         if not lasting:
             break
