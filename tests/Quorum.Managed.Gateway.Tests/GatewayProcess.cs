@@ -52,14 +52,19 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
         StartAsync(NodeProcess.Start([Program, "--listen", "0", .. arguments], [], keepOutput: true));
 
     /// <summary>Waits until a started process listens.</summary>
-    public static async Task<GatewayProcess> StartAsync(NodeProcess process)
+    /// <param name="process">The gateway.</param>
+    /// <param name="address">The address to use if it has several, because it logs them in any order.</param>
+    public static async Task<GatewayProcess> StartAsync(NodeProcess process, string? address = null)
     {
+        string? Listening() => ListeningLine().Matches(process.Error)
+            .Select(static line => line.Groups["address"].Value)
+            .FirstOrDefault(logged => address is null || logged == address);
+
         try
         {
-            await Wait.UntilAsync(
-                () => ListeningLine().IsMatch(process.Error) || process.HasExited, "the gateway listening", Bound);
+            await Wait.UntilAsync(() => Listening() is not null || process.HasExited, "the gateway listening", Bound);
             Assert.That(process.HasExited, Is.False, process.Error);
-            return new GatewayProcess(process, ListeningLine().Match(process.Error).Groups["address"].Value);
+            return new GatewayProcess(process, Listening()!);
         }
         catch
         {

@@ -11,7 +11,8 @@ internal static class NodeGateway
         CorosyncCluster cluster, int node, string folder, params string[] arguments)
     {
         string socket = string.Create(CultureInfo.InvariantCulture, $"unix:{folder}/{node}.socket");
-        return await GatewayProcess.StartAsync(cluster.Node(node).Start(
-            [GatewayProcess.Program, "--listen", socket, "--interval", "200ms", .. arguments]));
+        return await GatewayProcess.StartAsync(
+            cluster.Node(node).Start([GatewayProcess.Program, "--listen", socket, "--interval", "200ms", .. arguments]),
+            socket);
     }
 }
