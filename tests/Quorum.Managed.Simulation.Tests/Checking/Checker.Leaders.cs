@@ -28,6 +28,11 @@ internal sealed partial class Checker
         TimeSpan? left = stint.Term!.Remaining;
         if (left == TimeSpan.Zero || process.IsDead || stint.EndedAt is not null)
         {
+            // Work that returned now would count as finished. The library starts a thread to tell it.
+            Require(
+                process.IsDead || stint.EndedAt is not null || stint.Lost.IsCancellationRequested
+                    || process.HasNewThreads || process.Interrupted > 0,
+                $"{stint} reads that no time is left, and is not being told to stop");
             return false;
         }
 
@@ -39,6 +44,12 @@ internal sealed partial class Checker
             Require(
                 until <= LeaseEnds(stint.Client),
                 $"the term of {process} ends {until - LeaseEnds(stint.Client)} later than a lease of its node can");
+            Require(!(stint.LapsedAt < asked), $"the term of {process} goes on after a time without any lease");
+
+            // The others are told of the end of the connection, and wait only for the longest term.
+            Require(
+                !(until > stint.Client.Candidate?.EndedAt + WithDrift(LongestTerm)),
+                $"the term of {process} is renewed after the end of its connection");
             Require(
                 time > stint.Job.LeastGrace - Slack || stint.Lost.IsCancellationRequested
                     || !HadTime(process.AwakeSince, stint.BeganAt, asked) || Now - asked > Slack,
@@ -61,6 +72,15 @@ internal sealed partial class Checker
         return true;
     }
 
+    // Also while their processes stand still.
+    private void NoteLapses()
+    {
+        foreach (Stint stint in _leaders)
+        {
+            stint.LapsedAt ??= stint.Source == LeaderSource.Election && LeaseEnds(stint.Client) < Now ? Now : null;
+        }
+    }
+
     private static void CheckApart(Stint stint, Stint other)
     {
         if (other.Process == stint.Process && other.Term!.FencingToken == stint.Term!.FencingToken)
@@ -69,7 +89,8 @@ internal sealed partial class Checker
         }
 
         // Pacemaker waits for the work, or has its node fenced. An elected leader has until the time that it was
-        // promised, even if it is killed, because its writes can still be under way. Only an election waits for those.
+        // promised, even if it is killed, because its writes can still be under way. Only an election waits for those:
+        // docs/design.md, "Leaders".
         Require(
             other.Source == LeaderSource.Pacemaker ? other.Process.IsDead
                 : other.PromisedUntil <= Now || (other.Process.IsDead && stint.Source == LeaderSource.Pacemaker),
@@ -104,6 +125,11 @@ internal sealed partial class Checker
             Require(
                 token > (AreClocksRight && _lastTerm is (_, var before, LeaderSource.Election) ? before : known),
                 $"the token of {process} is not higher than one before");
+
+            // Whether or not a leader was killed there.
+            Require(
+                Now > stint.Client.NewNodesBeforeClaimAt + LongestTerm,
+                $"{process} leads while a leader that it has never heard can still have a term");
             NoteWitnesses(process, token);
         }
 

@@ -24,6 +24,7 @@ internal sealed partial class Checker
     // Runs several times a second.
     public void Watch()
     {
+        NoteLapses();
         Moment quietSince = Moment.Later(_changedAt, Cluster.DisturbedUntil);
         foreach (UserProcess process in world.Processes)
         {

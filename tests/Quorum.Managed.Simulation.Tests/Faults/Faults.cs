@@ -34,6 +34,7 @@ internal enum Fault
     Kill,
     Terminate,
     Suspend,
+    SuspendInCall,
     ThreadStalls,
     Starve,
     Resign,
@@ -223,9 +224,12 @@ internal sealed class Faults(World world)
                 }
 
                 return $"{process} is suspended for {Story.Of(time)}";
+            case Fault.SuspendInCall:
+                process.PauseInCall(time);
+                return $"{process} is suspended in the next call of its work, for {Story.Of(time)}";
             case Fault.ThreadStalls when process.Election is not null:
-                process.PauseSoon(
-                    time, sparesLease: true, () => Apply(Fault.CutOff, process.Node, Chance.UpTo(time / 2)));
+                TimeSpan cut = time * Chance.Between(0.2, 0.55);
+                process.PauseSoon(time, sparesLease: true, () => Apply(Fault.CutOff, process.Node, cut));
                 return $"a thread of {process} stands still with a lock for {Story.Of(time)}";
             case Fault.Starve:
                 process.Starve(time);

@@ -1,8 +1,8 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// The course of one seed: programs start, faults come in bursts, all is repaired, and the programs are stopped. Quiet
-// time finds nothing, so each wait ends as soon as it can.
-internal sealed class Plot(World world, Faults faults)
+// The course of one seed: programs start, scenes are played, faults come in bursts, all is repaired, and the programs
+// are stopped. Quiet time finds nothing, so each wait ends as soon as it can.
+internal sealed partial class Plot(World world, Faults faults)
 {
     private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
 
@@ -11,23 +11,18 @@ internal sealed class Plot(World world, Faults faults)
 
     private Cluster Cluster => world.Cluster;
 
+    private Timing Timing => Cluster.Nodes[0].Timing;
+
     public async Task RunAsync()
     {
         // The checker ends each of these waits that lasts too long.
         await Scheduler.Sleep(Chance.Seconds(0, 1));
         world.StartPrograms();
-        if (world.Setup is { CanHaveLeader: true, PacemakerStart: null, Configuration: { Nodes: >= 3 } configuration }
-            && configuration.Option == VoteOption.None && Chance.OneIn(3))
-        {
-            await TakeoverAsync();
-        }
-        else if (Cluster.Nodes.Length == 3 && Chance.OneIn(4))
-        {
-            await RelayAsync();
-        }
-        else if (!Chance.OneIn(4))
+        for (int scene = 0, scenes = Chance.Of(0, 1, 2, 2); scene < scenes; scene++)
         {
             await UntilWellAsync();
+            await Chance.Of(Scenes(isFirst: scene == 0))();
+            await UntilAsync(() => Scheduler.Now > faults.RepairedAt);
         }
 
         (world.HasWhims, Scheduler.IsBusy) = (true, !Chance.OneIn(3));
@@ -58,49 +53,6 @@ internal sealed class Plot(World world, Faults faults)
     }
 
     private Task UntilWellAsync() => UntilAsync(() => world.Checker.IsWell);
-
-    // One fault on a healthy cluster, with the times of docs/leader.md, "How long there is no leader".
-    private async Task TakeoverAsync()
-    {
-        await UntilWellAsync();
-        await Scheduler.Sleep(Chance.Seconds(0, 1.5));
-        UserProcess leader = world.Checker.Leader!.Process;
-        TimeSpan exclusion = _token + Cluster.Configuration.Timing.Consensus;
-        (Fault fault, TimeSpan within) = Chance.Of(
-            (Fault.Terminate, TimeSpan.FromSeconds(1.4)),
-            (Fault.Kill, TimeSpan.FromSeconds(2.5)),
-            (Fault.Suspend, TimeSpan.FromSeconds(5.9)),
-            (Fault.PowerOff, exclusion + TimeSpan.FromSeconds(1)),
-            (Fault.CutOff, exclusion + TimeSpan.FromSeconds(1)),
-            (Fault.Deployment, exclusion + TimeSpan.FromSeconds(3.2)));
-        if (fault == Fault.Deployment)
-        {
-            // The leader's node dies when the other processes have just been replaced.
-            world.Processes.FindAll(process => process != leader).ForEach(static process => process.Terminate());
-        }
-
-        faults.Apply(fault == Fault.Deployment ? Fault.PowerOff : fault, leader.Node, within + Glance);
-        world.Checker.ExpectTakeover(leader, within, $"the fault {fault}");
-        await UntilAsync(() => world.Checker.Leader is { } next && next.Process != leader);
-    }
-
-    // The majority moves from two nodes to another two and back, behind the back of one of them. Chance alone hardly
-    // ever puts these five steps in a row.
-    private async Task RelayAsync()
-    {
-        int first = Chance.Below(3);
-        (Node away, Node asleep) = (Cluster.Nodes[first], Cluster.Nodes[(first + 1 + Chance.Below(2)) % 3]);
-        await UntilWellAsync();
-        TimeSpan gone = _token * Chance.Between(0.3, 1.5);
-        faults.Apply(Fault.DaemonStops, away, gone);
-        await Scheduler.Sleep(gone);
-        (TimeSpan stall, TimeSpan awake) = (_token * Chance.Between(1.5, 3), _token * Chance.Between(0, 1.1));
-        faults.Apply(Fault.DaemonStalls, asleep, stall);
-        faults.Apply(Fault.CutOff, asleep, stall + awake);
-        await Scheduler.Sleep(stall + awake - Chance.UpTo(_token / 2));
-        faults.Apply(Chance.Of(Fault.DaemonStops, Fault.DaemonStops, Fault.CutOff), away, _token * 2);
-        await Scheduler.Sleep(_token);
-    }
 
     private async Task BurstAsync()
     {
@@ -154,7 +106,7 @@ internal sealed class Plot(World world, Faults faults)
         _token * Chance.Between(0, 0.5),
         _token * Chance.Between(0, 1.3),
         _token * Chance.Between(1, 2.4),
-        _token * Chance.Between(2.2, 3.2),
+        Timing.Exclusion * Chance.Between(1, 1.45),
         Chance.Seconds(0, 7));
 
     private async Task EndAsync()
@@ -165,8 +117,12 @@ internal sealed class Plot(World world, Faults faults)
         await UntilAsync(() => Scheduler.Now > faults.RepairedAt + Glance + Glance && world.Checker.IsWell);
         if (world.Setup.HasHosts || Chance.OneIn(6))
         {
+            // No new ring follows these, so the library must get over them by itself.
+            faults.Apply(Chance.Of(Fault.StatisticsCleared, Fault.ClockIsSet, Fault.Reload), Victim(), default);
+
             // Safeguards must leave a healthy system alone.
             await UntilAsync(() => Scheduler.Now - Cluster.DisturbedUntil > world.Setup.TimeToCalm);
+            await UntilWellAsync();
             await Scheduler.Sleep(Chance.Seconds(0, Chance.Of(1, 10)));
             world.HasWhims = true;
         }

@@ -10,10 +10,11 @@ internal sealed class Setup
     public Setup()
     {
         int nodes = Chance.Of(2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, Chance.Of(1, 3, 3, 7));
-        Timing timing = Chance.OneIn(2) ? Timing.Default(nodes) : Timing.Of(Chance.Of(700, 1000, 1000, 2000, 3000));
+        Timing timing = Chance.OneIn(10) ? new Timing(TimeSpan.FromSeconds(1), ConsensusShare: 4)
+            : Chance.OneIn(2) ? Timing.Default(nodes)
+            : Timing.Of(Chance.Of(700, 1000, 1000, 2000, 3000));
         Configuration = new Configuration(nodes, timing, OptionFor(nodes));
-        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(5)
-            ? Timing.Of((int)(timing.Token.TotalMilliseconds * Chance.Of(0.8, 1.25))) : timing;
+        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(4) ? timing.Times(Chance.Of(0.8, 1.25)) : timing;
         (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
         LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
 
@@ -64,15 +65,16 @@ internal sealed class Setup
 
     // After this time no fault has effects that could end a yes or a term. The longest are those of a pause, after
     // which a monitor ignores as many tokens as come in the token and the consensus timeout.
-    public TimeSpan TimeToCalm => (Longest.Token * 2.7) + TimeSpan.FromSeconds(1.5);
+    public TimeSpan TimeToCalm => (Longest.Token * 1.5) + Longest.Consensus + TimeSpan.FromSeconds(1.5);
 
     // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
     // election has waited for a leader that hangs.
     public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9);
 
     public override string ToString() =>
-        $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, option of votequorum: "
-        + $"{Configuration.Option}; monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
+        $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, "
+        + $"consensus {Story.Of(Configuration.Timing.Consensus)}, option of votequorum: {Configuration.Option}; "
+        + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
         + $"hosts: {HasHosts}; work: {string.Join(' ', Habits.Distinct())}";
 
     private static VoteOption OptionFor(int nodes) =>

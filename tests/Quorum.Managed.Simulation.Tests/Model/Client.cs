@@ -37,6 +37,12 @@ internal sealed class Client(UserProcess process)
 
     public (Client Client, int Joins)[] ClaimAudience { get; set; } = [];
 
+    // Its last connection to that group.
+    public Session? Candidate { get; set; }
+
+    // When it had last read of a ring with new nodes there, at the time of that claim.
+    public Moment NewNodesBeforeClaimAt { get; set; }
+
     // The timeouts that it has read last, and since when they differ from those before.
     public Timing? LastTiming => _timings.Count == 0 ? null : _timings[^1].Timing;
 

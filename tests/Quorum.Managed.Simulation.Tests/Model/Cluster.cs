@@ -128,6 +128,7 @@ internal enum Occasion
     NodeGathers,
     NodeCommits,
     RingEntered,
+    MonitorConnects,
     MessageSent,
     JoinAsked,
     WorkBegins,

@@ -2,10 +2,13 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// The totem timeouts, as corosync derives them from the token timeout.
-internal sealed record Timing(TimeSpan Token)
+// The totem timeouts, as corosync derives them from the token timeout. corosync.conf can set a longer consensus.
+internal sealed record Timing(TimeSpan Token, double ConsensusShare = 1.2)
 {
-    public TimeSpan Consensus { get; } = Whole(Token * 1.2);
+    public TimeSpan Consensus { get; } = Whole(Token * ConsensusShare);
+
+    // After this time the others have excluded a node that is silent.
+    public TimeSpan Exclusion => Token + Consensus;
 
     public TimeSpan Retransmit { get; } = Whole(Token / 4.2);
 
@@ -14,6 +17,8 @@ internal sealed record Timing(TimeSpan Token)
     public static Timing Default(int nodes) => Of(3000 + (650 * Math.Max(0, nodes - 2)));
 
     public static Timing Of(int milliseconds) => new(TimeSpan.FromMilliseconds(milliseconds));
+
+    public Timing Times(double factor) => new(Whole(Token * factor), ConsensusShare);
 
     private static TimeSpan Whole(TimeSpan time) => TimeSpan.FromMilliseconds((long)time.TotalMilliseconds);
 }

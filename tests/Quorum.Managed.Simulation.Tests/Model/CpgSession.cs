@@ -11,6 +11,10 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     private bool _isIn;
     private bool _hasLeft;
 
+    // The nodes of the last ring that the client has read, and when it last read of new ones.
+    private NodeSet _nodes;
+    private Moment _newNodesAt;
+
     // The group whose messages it gets.
     public string? Group => _isIn && !_hasLeft ? _self?.Group : null;
 
@@ -22,7 +26,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     public void TellRing()
     {
         Ring ring = Daemon.Totem.Ring;
-        Tell(to => new CpgRingEvent(ring.Id, ring.Members.Ids).WriteTo(to));
+        Tell(
+            to => new CpgRingEvent(ring.Id, ring.Members.Ids).WriteTo(to),
+            () => (_nodes, _newNodesAt) = (ring.Members, _nodes.HasAll(ring.Members) ? _newNodesAt : Scheduler.Now));
     }
 
     public void TellChange(GroupMember[] left, GroupMember[] joined, CpgReason reason)
@@ -53,7 +59,13 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     {
         if (id == CpgMulticastRequest.Id)
         {
-            Multicast(_self!.Value, CpgMulticastRequest.Read(request).Message.ToArray());
+            byte[] message = CpgMulticastRequest.Read(request).Message.ToArray();
+            if (Client.Candidate == this && ElectionMessage.Read(message) is { Word: ElectionWord.Claim })
+            {
+                Client.NewNodesBeforeClaimAt = _newNodesAt;
+            }
+
+            Multicast(_self!.Value, message);
             return -1;
         }
 
@@ -83,7 +95,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         (_self, JoinAskedAt) = (new GroupMember(request.Group, Daemon.Node.Id, request.ProcessId), Scheduler.Now);
         if (request.Group == UserProcess.Candidates)
         {
-            (Client.TokenHeard, Client.Joins) = (0, Client.Joins + 1);
+            (Client.TokenHeard, Client.Joins, Client.Candidate) = (0, Client.Joins + 1, this);
         }
 
         Daemon.Groups.Join(_self.Value);

@@ -62,6 +62,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             Client.ForgetTimings();
             TellNodes(default, default);
             TellQuorum();
+            Daemon.Node.Cluster.Note(Occasion.MonitorConnects, Daemon.Node);
             return new StatusResponse(QuorumResponseIds.TrackStart, CorosyncError.Ok).WriteTo(answer);
         }
 

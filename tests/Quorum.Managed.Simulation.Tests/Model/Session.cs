@@ -29,7 +29,9 @@ internal abstract class Session(Client client, Daemon daemon) : IpcTransport
 
     public Daemon Daemon => daemon;
 
-    public bool HasEnded { get; private set; }
+    public Moment? EndedAt { get; private set; }
+
+    public bool HasEnded => EndedAt is not null;
 
     public override SafeHandle PollHandle => throw new NotSupportedException();
 
@@ -180,7 +182,7 @@ internal abstract class Session(Client client, Daemon daemon) : IpcTransport
     {
         if (!HasEnded)
         {
-            HasEnded = true;
+            EndedAt = Scheduler.Now;
             daemon.Sessions.Remove(this);
             OnEnded();
             Wake();

@@ -151,6 +151,7 @@ internal sealed class Job
                 break;
             }
 
+            Process.BeginCall();
             if (!Look() && habit == Habit.Polls)
             {
                 break;
@@ -241,6 +242,9 @@ internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
 
     // The library has said that nobody else leads before this.
     public Moment PromisedUntil { get; set; }
+
+    // When the checker first saw that no lease of its node could run.
+    public Moment? LapsedAt { get; set; }
 
     // Since when it has had no right to act, as far as the checker knows, and why.
     public (Moment At, string Why)? Loss { get; set; }

@@ -8,6 +8,7 @@ internal class SimulatedProcess(int number, Machine machine)
     private Moment _starvedUntil;
     private Moment _leaseGoesOnUntil;
     private (TimeSpan Time, bool SparesLease, Action? Then)? _wantedPause;
+    private TimeSpan? _pauseInCall;
 
     public int Number => number;
 
@@ -58,7 +59,18 @@ internal class SimulatedProcess(int number, Machine machine)
     public void PauseSoon(TimeSpan time, bool sparesLease = false, Action? then = null) =>
         (_wantedPause, PointsLeft) = ((time, sparesLease, then), Chance.Below(Chance.Of(4, 16, 64)));
 
-    public void ForgetWantedPause() => _wantedPause = null;
+    // Within the next call that its work makes. Those calls are few among all steps, and their answers matter most.
+    public void PauseInCall(TimeSpan time) => _pauseInCall = time;
+
+    public void BeginCall()
+    {
+        if (_pauseInCall is { } time)
+        {
+            (_wantedPause, _pauseInCall, PointsLeft) = ((time, false, null), null, 1 + Chance.Below(6));
+        }
+    }
+
+    public void ForgetWantedPause() => (_wantedPause, _pauseInCall) = (null, null);
 
     public void Starve(TimeSpan time) => _starvedUntil = Moment.Later(_starvedUntil, Scheduler.Now + time);
 

@@ -1,0 +1,155 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// A scene is a few faults that strike a healthy cluster in a certain order. Bursts hardly ever put them in a row, or
+// hide their effect behind that of other faults. Chance still chooses the nodes and the times.
+internal sealed partial class Plot
+{
+    // Those that fit this seed. One that fits few seeds is listed several times.
+    private Func<Task>[] Scenes(bool isFirst)
+    {
+        Setup setup = world.Setup;
+        bool elects = setup is { CanHaveLeader: true, PacemakerStart: null };
+        bool hasSides = Cluster.Nodes.Length >= 3;
+        bool isLive = hasSides && setup.Assurances.Contains(QuorumAssurance.Live);
+        return
+        [
+            UnseenAsync,
+            .. Times(3, isFirst && elects && hasSides && setup.Configuration.Option == VoteOption.None, TakeoverAsync),
+            .. Times(2, elects, StuckAsync),
+            .. Times(1, elects, ForgettingAsync),
+            .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
+            .. Times(9, Timing != setup.Reloaded, ReloadAsync),
+            .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
+            .. Times(3, isLive, LateStartAsync),
+            .. Times(3, isLive, OldNewsAsync),
+        ];
+
+        static IEnumerable<Func<Task>> Times(int count, bool fits, Func<Task> scene) =>
+            Enumerable.Repeat(scene, fits ? count : 0);
+    }
+
+    // One fault on a healthy cluster, with the times of docs/leader.md, "How long there is no leader".
+    private async Task TakeoverAsync()
+    {
+        await Scheduler.Sleep(Chance.Seconds(0, 1.5));
+        UserProcess leader = world.Checker.Leader!.Process;
+        TimeSpan exclusion = Timing.Exclusion;
+        (Fault fault, TimeSpan within) = Chance.Of(
+            (Fault.Terminate, TimeSpan.FromSeconds(1.4)),
+            (Fault.Kill, TimeSpan.FromSeconds(2.5)),
+            (Fault.Suspend, TimeSpan.FromSeconds(5.9)),
+            (Fault.PowerOff, exclusion + TimeSpan.FromSeconds(1)),
+            (Fault.CutOff, exclusion + TimeSpan.FromSeconds(1)),
+            (Fault.Deployment, exclusion + TimeSpan.FromSeconds(3.2)),
+            (Fault.Deployment, exclusion + TimeSpan.FromSeconds(3.2)));
+        if (fault == Fault.Deployment)
+        {
+            // The other processes are replaced when the leader's node dies, or while corosync forms the next ring.
+            TimeSpan late = exclusion - TimeSpan.FromSeconds(3.8);
+            Scheduler.After(
+                late < TimeSpan.Zero || Chance.OneIn(4) ? TimeSpan.Zero : late,
+                () => world.Processes.ForEach(static process => process.Terminate()));
+        }
+
+        faults.Apply(fault == Fault.Deployment ? Fault.PowerOff : fault, leader.Node, within + Glance);
+        world.Checker.ExpectTakeover(leader, within, $"the fault {fault}");
+        await UntilAsync(() => world.Checker.Leader is { } next && next.Process != leader);
+    }
+
+    // The majority moves from two nodes to another two and back, behind the back of one of them.
+    private async Task RelayAsync()
+    {
+        int first = Chance.Below(3);
+        (Node away, Node asleep) = (Cluster.Nodes[first], Cluster.Nodes[(first + 1 + Chance.Below(2)) % 3]);
+        TimeSpan gone = _token * Chance.Between(0.3, 1.5);
+        faults.Apply(Fault.DaemonStops, away, gone);
+        await Scheduler.Sleep(gone);
+        (TimeSpan stall, TimeSpan awake) = (_token * Chance.Between(1.5, 3), _token * Chance.Between(0, 1.1));
+        faults.Apply(Fault.DaemonStalls, asleep, stall);
+        faults.Apply(Fault.CutOff, asleep, stall + awake);
+        await Scheduler.Sleep(stall + awake - Chance.UpTo(_token / 2));
+        faults.Apply(Chance.Of(Fault.DaemonStops, Fault.DaemonStops, Fault.CutOff), away, _token * 2);
+        await Scheduler.Sleep(_token);
+    }
+
+    // A node loses its daemon or its network while its program cannot react.
+    private async Task UnseenAsync()
+    {
+        Node node = world.Checker.Leader?.Process.Node ?? Victim();
+        TimeSpan time = Chance.Seconds(0.3, 3);
+        faults.Apply(Chance.Of(Fault.Starve, Fault.Starve, Fault.Suspend), node, time);
+        await Scheduler.Sleep(Chance.UpTo(time / 2));
+        faults.Apply(Chance.Of(Fault.DaemonDies, Fault.DaemonStops, Fault.CutOff), node, Length());
+        await Scheduler.Sleep(time);
+    }
+
+    // The leader stands still for longer than its term, and goes on before the others give it up.
+    private async Task StuckAsync()
+    {
+        TimeSpan time = Chance.Seconds(2.5, 4);
+        Fault fault = Timing.Exclusion < time ? Fault.ThreadStalls : Fault.SuspendInCall;
+        faults.Apply(fault, world.Checker.Leader?.Process.Node ?? Victim(), time);
+        await Scheduler.Sleep(time + (Glance * 3));
+    }
+
+    // All processes that know the highest token are replaced.
+    private async Task ForgettingAsync()
+    {
+        faults.Apply(Fault.StoreIsAhead, Victim(), default);
+        await Scheduler.Sleep(Glance * 3);
+        await UntilWellAsync();
+        faults.Apply(Fault.Deployment, Victim(), default);
+    }
+
+    // A node goes just after the timeouts have changed.
+    private async Task ReloadAsync()
+    {
+        faults.Apply(Fault.Reload, Victim(), default);
+        await Scheduler.Sleep(Chance.UpTo(_token));
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), Timing.Consensus * 1.2);
+    }
+
+    // A node swallows the token and is shut down, so that the next ring is there before consensus has passed.
+    private async Task FarewellAsync()
+    {
+        Node node = Victim();
+        faults.Apply(Fault.ReceivesNothing, node, Timing.Consensus);
+        await Scheduler.Sleep(Timing.Consensus * Chance.Between(0.4, 0.8));
+        faults.Apply(Fault.DaemonStops, node, Timing.Consensus);
+    }
+
+    // A program starts on a node that was excluded during a stall, and pauses before it knows of the stall.
+    private async Task LateStartAsync()
+    {
+        Node node = Victim();
+        TimeSpan stall = Timing.Exclusion * Chance.Between(1.1, 1.3);
+        faults.Apply(Fault.DaemonStalls, node, stall);
+        faults.Apply(Fault.CutOff, node, stall + Timing.Exclusion);
+        await Scheduler.Sleep(stall);
+        faults.Apply(Fault.Kill, node, default);
+        await NextAsync(Occasion.MonitorConnects);
+        await Scheduler.Sleep(Chance.UpTo(Glance));
+        Pause(node, Chance.Seconds(0.5, 1.5));
+    }
+
+    // A program sleeps through a new ring. Then its machine and the one before it in the ring sleep until they are
+    // excluded. So it wakes up to the news of a ring that is over, and to tokens of that ring.
+    private async Task OldNewsAsync()
+    {
+        int count = Cluster.Nodes.Length;
+        Node[] nodes = [.. Enumerable.Range(Chance.Below(count), count).Select(index => Cluster.Nodes[index % count])];
+        (TimeSpan news, TimeSpan sleep) = (Chance.Seconds(1.2, 2), Timing.Exclusion * Chance.Between(1.1, 1.3));
+        Pause(nodes[1], news + Glance);
+        faults.Apply(Fault.DaemonStops, nodes[2], default);
+        await Scheduler.Sleep(news);
+        Array.ForEach(nodes[..2], node => faults.Apply(Fault.MachineSleeps, node, sleep));
+        await Scheduler.Sleep(sleep - Glance);
+        Array.ForEach(nodes[2..], node => faults.Apply(Fault.CutOff, node, _token));
+    }
+
+    private void Pause(Node node, TimeSpan time)
+    {
+        Story.Tell($"FAULT: the processes of {node} are suspended for {Story.Of(time)}");
+        world.Processes.FindAll(process => process.Node == node).ForEach(process => process.Pause(time));
+    }
+}
