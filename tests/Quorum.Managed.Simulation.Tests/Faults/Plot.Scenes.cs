@@ -147,6 +147,16 @@ internal sealed partial class Plot
         Array.ForEach(nodes[2..], node => faults.Apply(Fault.CutOff, node, _token));
     }
 
+    // A daemon wakes up while its lease still runs. It is cut off, and finds the copies of a token in its sockets.
+    private async Task BacklogAsync()
+    {
+        Node node = Victim();
+        TimeSpan stall = _token * Chance.Between(0.7, 0.95);
+        faults.Apply(Fault.DaemonStalls, node, stall);
+        await Scheduler.Sleep(stall * 0.99);
+        faults.Apply(Fault.CutOff, node, _token / 2);
+    }
+
     private void Pause(Node node, TimeSpan time)
     {
         Story.Tell($"FAULT: the processes of {node} are suspended for {Story.Of(time)}");

@@ -32,6 +32,12 @@ internal sealed partial class Plot(World world, Faults faults)
             await (Chance.OneIn(3) ? UntilWellAsync() : Scheduler.Sleep(Chance.UpTo(_token * 2)));
         }
 
+        if (Chance.OneIn(4))
+        {
+            await UntilWellAsync();
+            await BacklogAsync();
+        }
+
         await EndAsync();
     }
 

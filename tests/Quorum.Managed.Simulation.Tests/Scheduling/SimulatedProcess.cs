@@ -3,6 +3,9 @@ namespace Quorum.Managed.Simulation.Tests;
 // A process as the scheduler sees it: when its threads may run.
 internal class SimulatedProcess(int number, Machine machine)
 {
+    // Leadership.Remaining takes a lock or reads a clock eight times.
+    private const int PointsOfCall = 10;
+
     private readonly List<Step> _threads = [];
     private Moment _pausedUntil;
     private Moment _starvedUntil;
@@ -66,7 +69,7 @@ internal class SimulatedProcess(int number, Machine machine)
     {
         if (_pauseInCall is { } time)
         {
-            (_wantedPause, _pauseInCall, PointsLeft) = ((time, false, null), null, 1 + Chance.Below(6));
+            (_wantedPause, _pauseInCall, PointsLeft) = ((time, false, null), null, 1 + Chance.Below(PointsOfCall));
         }
     }
 
