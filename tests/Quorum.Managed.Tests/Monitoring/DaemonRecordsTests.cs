@@ -49,7 +49,8 @@ public sealed class DaemonRecordsTests
                 Throws.InstanceOf<QuorumException>().With.Property("Errno").EqualTo(Errno.ETIMEDOUT));
         }
 
-        connected.SetException(Failure(Errno.EACCES));
+        // On a thread of the pool, the attempt has ended when this returns. So the next reading cannot time out.
+        await Task.Run(() => connected.SetException(Failure(Errno.EACCES)));
         Assert.That(await records.ReadStallAsync(CancellationToken.None), Is.Null);
         Assert.That(attempts, Is.EqualTo(1));
     }
