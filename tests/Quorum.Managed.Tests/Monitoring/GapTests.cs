@@ -445,7 +445,7 @@ public sealed class GapTests
     }
 
     // Its machine can be suspended.
-    private sealed class SleepyClock : MonitorClock
+    internal sealed class SleepyClock : MonitorClock
     {
         private readonly FakeTimeProvider _time = new();
         private TimeSpan _suspended;
