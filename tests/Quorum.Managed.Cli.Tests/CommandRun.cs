@@ -9,8 +9,16 @@ internal sealed record CommandRun(int ExitCode, string Out, string Error)
 
     public static Task<CommandRun> InvokeAsync(params string[] args) => InvokeAsync(args, static host => host);
 
-    public static async Task<CommandRun> InvokeAsync(
-        string[] args, Func<CommandHost, CommandHost> configure, CancellationToken cancellationToken = default)
+    public static Task<CommandRun> InvokeAsync(
+        string[] args, Func<CommandHost, CommandHost> configure, CancellationToken cancellationToken = default) =>
+        RunAsync(TestSupport.PatientCommand.Arguments(args), configure, cancellationToken);
+
+    // With the command's own limit for an answer.
+    public static Task<CommandRun> InvokeAsTypedAsync(params string[] args) =>
+        RunAsync(args, static host => host, CancellationToken.None);
+
+    private static async Task<CommandRun> RunAsync(
+        string[] args, Func<CommandHost, CommandHost> configure, CancellationToken cancellationToken)
     {
         CommandHost host = configure(new CommandHost(NewWriter(), NewWriter()));
         Task<int> running = QuorumCommand.InvokeAsync(args, host, cancellationToken);

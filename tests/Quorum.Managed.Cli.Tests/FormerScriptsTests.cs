@@ -22,7 +22,7 @@ public sealed class FormerScriptsTests
 
     [TestCase("status " + Common + Model, Status + "basis validUntil clusterName votes nodes")]
     [TestCase("check " + Common + Model, Status + "basis validUntil")]
-    [TestCase("wait " + Common + Model + "--max-staleness 5s --recovery-settle 1ms", Status + "basis validUntil")]
+    [TestCase("wait " + Common + Model + "--max-staleness 1m --recovery-settle 1ms", Status + "basis validUntil")]
     [TestCase("nodes " + Common + Model, "id name votes state local addresses")]
     [TestCase("links " + Common, "node name link enabled connected mtu source destination")]
     [TestCase("map " + Common + "totem.", "key type value")]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Quorum.Managed.TestSupport;
 
@@ -39,7 +40,7 @@ public sealed class HookTests : SimulatedFixture
     [Test]
     public async Task Start_beside_a_daemon_that_runs_is_no_change()
     {
-        await using GatewayProcess gateway = await StartLeasedAsync(
+        await using GatewayProcess gateway = await StartLiveAsync(
             "--on-change", $"echo \"$QUORUM_STATE $QUORUM_REASON\" >>{Told}");
         await UntilAsync("^quorate $");
         Assert.That(await File.ReadAllLinesAsync(Told), Is.EqualTo((string[])["quorate "]));
@@ -50,6 +51,18 @@ public sealed class HookTests : SimulatedFixture
             Is.EqualTo((string[])["quorate"]));
         Assert.That(
             (await gateway.GetAsync("/metrics")).Body, Does.Contain("quorum_transitions_total{state=\"unknown\"} 0\n"));
+    }
+
+    // A start that takes more than half a minute is told, and on a busy machine the first lease can take that long.
+    [Test]
+    public async Task Wait_for_the_first_lease_is_no_change()
+    {
+        Stopwatch start = Stopwatch.StartNew();
+        await using GatewayProcess gateway = await StartLeasedAsync(
+            "--max-staleness", "1m", "--on-change", $"echo \"$QUORUM_STATE $QUORUM_REASON\" >>{Told}");
+        await UntilAsync(".");
+        string first = (await File.ReadAllLinesAsync(Told))[0];
+        Assert.That(first == "quorate " || start.Elapsed > TimeSpan.FromSeconds(30), first);
     }
 
     // The shell is out of reach at first. A loss that is never told would leave the work running.

@@ -124,7 +124,7 @@ public sealed class NamedLeaderTests
         Name("version=1 token=7 since=1");
         _ = await Service.NextAsync();
         IReadOnlyDictionary<string, LeaderInfo?> leaders = await Wait.ForAsync(
-            LeaderElection.GetLeadersAsync(new() { Endpoint = QuorumEndpoint.Parse(_simulator.Endpoint) }));
+            LeaderElection.GetLeadersAsync(PatientOptions.At(_simulator.Endpoint)));
         Assert.That(leaders.Keys, Is.EqualTo(new[] { "billing" }));
     }
 

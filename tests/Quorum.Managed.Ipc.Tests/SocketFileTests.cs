@@ -13,7 +13,8 @@ public sealed class SocketFileTests
     private DirectoryInfo _directory = null!;
     private RawDaemon _daemon = null!;
 
-    private IpcConnectionOptions Options => new() { Addresses = [IpcAddress.Path(_daemon.Name)] };
+    private IpcConnectionOptions Options =>
+        new() { Addresses = [IpcAddress.Path(_daemon.Name)], ConnectTimeout = Wait.Bound };
 
     [SetUp]
     public void Listen()
@@ -55,7 +56,7 @@ public sealed class SocketFileTests
     {
         string link = _directory.FullName + "/link";
         File.CreateSymbolicLink(link, "nowhere");
-        IpcConnectionOptions options = new() { Addresses = [IpcAddress.Path(link)] };
+        IpcConnectionOptions options = Options with { Addresses = [IpcAddress.Path(link)] };
         IpcException e = Assert.Throws<IpcException>(() => IpcConnection.Connect(options))!;
         Assert.That((e.Stage, e.Errno), Is.EqualTo((IpcStage.Connect, Errno.ENOENT)));
     }
@@ -64,7 +65,7 @@ public sealed class SocketFileTests
     public void Relative_base_at_an_abstract_address_is_abstract()
     {
         using RawDaemon daemon = new();
-        IpcConnectionOptions options = new() { Addresses = [IpcAddress.Abstract(daemon.Name)] };
+        IpcConnectionOptions options = Options with { Addresses = [IpcAddress.Abstract(daemon.Name)] };
         IpcException e = Assert.Throws<IpcException>(
             () => daemon.Connect(() => IpcConnection.Connect(options), peer =>
             {

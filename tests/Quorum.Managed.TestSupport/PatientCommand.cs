@@ -4,12 +4,12 @@ namespace Quorum.Managed.TestSupport;
 public static class PatientCommand
 {
     /// <summary>
-    /// Gives a minute to a command that answers once, where a test names no limit. By itself it waits five seconds for
-    /// the daemon, which can be too short.
+    /// Lets a command wait a minute for the daemon's answer, where a test names no limit. By itself it waits five
+    /// seconds, which can be too short.
     /// </summary>
     public static string[] Arguments(string[] arguments) =>
-        arguments is ["check" or "links" or "map" or "nodes" or "status", ..]
-            && !arguments.Any(static each => each is "--follow" or "--help" or "--timeout")
+        arguments is ["check" or "leaders" or "links" or "map" or "nodes" or "status" or "watch", ..]
+            && !arguments.Any(static each => each == "--help" || each.StartsWith("--timeout", StringComparison.Ordinal))
             ? [arguments[0], "--timeout", "1m", .. arguments[1..]]
             : arguments;
 }

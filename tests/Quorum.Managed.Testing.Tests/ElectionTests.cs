@@ -76,7 +76,7 @@ public sealed class ElectionTests
         Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         _nodes.Cluster.Heal();
         await using CpgConnection stranger = await CpgConnection.ConnectAsync(
-            new() { Endpoint = QuorumEndpoint.Parse(_nodes.Simulators.Last().Endpoint) });
+            PatientOptions.At(_nodes.Simulators.Last().Endpoint));
         await stranger.JoinAsync("quorum_managed.election." + _name);
         _ = await Wait.ForAsync(
             stranger.ReadNotificationsAsync(),
@@ -202,7 +202,7 @@ public sealed class ElectionTests
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
 
-        await using CpgConnection pacemaker = await CpgConnection.ConnectAsync(new() { Endpoint = endpoint });
+        await using CpgConnection pacemaker = await CpgConnection.ConnectAsync(PatientOptions.At(endpoint));
         await pacemaker.JoinAsync("crmd\0");
         Assert.That(await Wait.ForAsync(second), Is.False);
 
@@ -229,7 +229,7 @@ public sealed class ElectionTests
         Candidate leader = await LeaderAsync();
         ulong token = leader.Term!.FencingToken;
         await using CpgConnection stranger = await CpgConnection.ConnectAsync(
-            new() { Endpoint = QuorumEndpoint.Parse(_nodes.Simulators.First().Endpoint) });
+            PatientOptions.At(_nodes.Simulators.First().Endpoint));
         await stranger.JoinAsync("quorum_managed.election." + _name);
         byte[] future = Encoding.UTF8.GetBytes("QMel" + new string('x', 99));
         foreach (byte[] message in new[] { [], new byte[20], future[..4], future })
@@ -246,7 +246,7 @@ public sealed class ElectionTests
     public async Task Nobody_is_elected_while_Pacemaker_has_named_a_leader()
     {
         QuorumEndpoint endpoint = QuorumEndpoint.Parse(_nodes.Simulators.First().Endpoint);
-        await using CpgConnection named = await CpgConnection.ConnectAsync(new() { Endpoint = endpoint });
+        await using CpgConnection named = await CpgConnection.ConnectAsync(PatientOptions.At(endpoint));
         await named.JoinAsync("quorum_managed.leader." + _name);
         StartAll();
         await Wait.UntilAsync(() => _candidates.Exists(static one => one.Election.Error is not null), "an error");

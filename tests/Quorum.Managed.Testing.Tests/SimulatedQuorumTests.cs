@@ -117,7 +117,7 @@ public sealed class SimulatedQuorumTests
         await using (QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster }))
         {
             await using VoteQuorumConnection votes =
-                VoteQuorumConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+                VoteQuorumConnection.Connect(PatientOptions.At(simulator.Endpoint));
             VoteQuorumInfo info = votes.GetInfo()!.Value;
             Assert.That(
                 (info.Quorum, info.TotalVotes, info.DeviceVotes),
@@ -167,9 +167,9 @@ public sealed class SimulatedQuorumTests
             AllowDownscale = true,
         });
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
-        CorosyncConnectionOptions options = new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) };
+        CorosyncConnectionOptions options = PatientOptions.At(simulator.Endpoint);
         await using VoteQuorumConnection votes =
-            VoteQuorumConnection.Connect(new() { Endpoint = options.Endpoint });
+            VoteQuorumConnection.Connect(PatientOptions.At(options.Endpoint));
         Assert.That(votes.GetInfo()!.Value.Flags, Is.EqualTo(
             VoteQuorumFlags.Quorate | VoteQuorumFlags.WaitForAll | VoteQuorumFlags.LastManStanding
             | VoteQuorumFlags.AutoTieBreaker | VoteQuorumFlags.AllowDownscale));

@@ -41,7 +41,7 @@ public sealed class SocketFaultTests() : FaultFixture(IpcConnectionType.Socket)
     public async Task Event_that_is_too_long_for_a_client_is_lost_alone()
     {
         await using QuorumSimulator other = QuorumSimulator.Start(new() { Cluster = Simulator.Cluster, Node = 2 });
-        using CpgConnection sender = CpgConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(other.Endpoint) });
+        using CpgConnection sender = CpgConnection.Connect(PatientOptions.At(other.Endpoint));
         sender.Join("group");
         using RawClient client = RawClient.Connect(Simulator, service: "cpg");
         using Socket requests = client.OpenDatagrams();

@@ -52,7 +52,7 @@ public sealed class LeadersCommandTests
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using CpgConnection pacemaker = await CpgConnection.ConnectAsync(
-            new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+            PatientOptions.At(simulator.Endpoint));
         await pacemaker.JoinAsync("crmd\0");
         foreach (string[] command in (string[][])[["leaders"], ["leaders", _name]])
         {

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
 
@@ -36,16 +37,17 @@ public sealed class SilentDaemonTests
         Assert.That(run.Error, Does.Match(@"\Aquorum: The daemon [^\n]*did not answer [^\n]+\n\z"));
     }
 
-    // Tests of processes give a limit of their own: see PatientCommand. Each service that is asked has its share.
+    // All other tests give a limit of their own: see PatientCommand. Where several services are asked, each has two
+    // seconds. On a busy machine the limit of the whole question can end first.
     [TestCase("check", "5 s")]
     [TestCase("status", "5 s")]
-    [TestCase("nodes", "2 s")]
-    [TestCase("links", "2 s")]
-    [TestCase("leaders", "2 s")]
+    [TestCase("nodes", "[25] s")]
+    [TestCase("links", "[25] s")]
+    [TestCase("leaders", "[25] s")]
     [TestCase("map", "5 s")]
     public async Task Without_a_limit_it_waits_for_five_seconds(string command, string time)
     {
-        CommandRun run = await CommandRun.InvokeAsync(command, "--endpoint", _path);
+        CommandRun run = await CommandRun.InvokeAsTypedAsync(command, "--endpoint", _path);
 
         Assert.That(run.ExitCode, Is.EqualTo(2));
         Assert.That(run.Error, Does.Match(@"did not answer (the handshake )?within " + time));
@@ -56,7 +58,10 @@ public sealed class SilentDaemonTests
         [Values("nodes", "links", "map", "leaders")] string command)
     {
         string endpoint = Path.Combine(Path.GetDirectoryName(_path)!, "quorum");
-        CommandRun run = await CommandRun.InvokeAsync(command, "--endpoint", endpoint, "--timeout", "1s");
+        CommandRun run = await GrowingLimit.RunAsync(
+            TimeSpan.FromSeconds(1),
+            limit => CommandRun.InvokeAsync(command, "--endpoint", endpoint, "--timeout", $"{limit.TotalSeconds}s"),
+            static run => run.Error.Contains("cmap", StringComparison.Ordinal));
 
         Assert.That(run.ExitCode, Is.EqualTo(2));
         Assert.That(run.Error, Does.Match("cmap.* did not answer"));

@@ -26,9 +26,6 @@ public abstract class ExecFixture
 
     private readonly string _mark = "QUORUM_TEST_RUN=" + Guid.NewGuid().ToString("N");
 
-    // The simulators of the tests share the pool with the searches through /proc.
-    static ExecFixture() => ThreadPool.SetMinThreads(64, 64);
-
     private protected static string Program { get; } =
         CommandProcess.Other ?? Path.Combine(AppContext.BaseDirectory, "quorum");
 

@@ -101,7 +101,7 @@ public sealed class PacemakerViewTests
         cluster.Kill(2);
         cluster.Join(1);
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
-        ClusterView view = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
         PacemakerView pacemaker = Parse(Healthy.Replace(
             Node2, """<node name="node2" id="2" online="false" unclean="true" """, StringComparison.Ordinal))!;
         Assert.That(PacemakerText.Remedy(view.Explain(), pacemaker, view, hasPcs), Does.Contain($"'{command}'"));
@@ -149,7 +149,7 @@ public sealed class PacemakerViewTests
         {
             Details = new()
             {
-                View = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) }),
+                View = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint)),
             },
             Pacemaker = RecordedCluster.Answered(Parse(Healthy)! with { HasFencing = false }),
         });

@@ -81,7 +81,7 @@ public sealed class ProblemTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         simulator.Cluster.SetLink(3, 0, connected: false);
         simulator.Cluster.Kill(2);
-        ClusterView view = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
         const string Expected = "{'problems':[{'kind':'linkDown','node':'node3','service':null,"
             + "'text':'Link 0 to node3 is down.','command':'quorum links'}]}";
         Assert.That(
@@ -102,7 +102,7 @@ public sealed class ProblemTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         simulator.Cluster.Kill(2);
         simulator.Cluster.Kill(3);
-        ClusterView view = await ClusterView.ReadAsync(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) });
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
         view = view with
         {
             Nodes =

@@ -57,7 +57,7 @@ internal sealed class RecordedCluster : IAsyncDisposable
     // Pacemaker's controller is in this group wherever it runs.
     public async Task StartControllerAsync()
     {
-        _controller = await CpgConnection.ConnectAsync(new() { Endpoint = QuorumEndpoint.Parse(Corosync.Endpoint) });
+        _controller = await CpgConnection.ConnectAsync(PatientOptions.At(Corosync.Endpoint));
         await _controller.JoinAsync("crmd\0");
     }
 

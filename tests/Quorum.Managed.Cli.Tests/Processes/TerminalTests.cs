@@ -22,14 +22,14 @@ public sealed class TerminalTests
     [TestCase("check")]
     [TestCase("status")]
     [TestCase("status", "--json")]
-    [TestCase("wait", "--max-staleness", "1s")]
+    [TestCase("wait", "--max-staleness", "1m")]
     [TestCase("check", "--help")]
     [TestCase("--help")]
     [TestCase("--version")]
     [TestCase("frobnicate")]
     public async Task Commands_that_answer_write_no_terminal_escapes(params string[] args)
     {
-        string[] endpoint = args.Length > 0 && args[^1] is "check" or "status" or "--json" or "1s"
+        string[] endpoint = args.Length > 0 && args[^1] is "check" or "status" or "--json" or "1m"
             ? ["--endpoint", _simulator.Endpoint]
             : [];
         CommandResult result = await CommandProcess.EndAsync(

@@ -18,7 +18,7 @@ public sealed class StatusDetailsTests
     {
         using RawDaemon daemon = new();
         using RawDaemon silent = new(daemon.Name + "-cmap");
-        CommandRun run = await RunAsync(daemon, command);
+        CommandRun run = await RunAsync(daemon, command, timeout: "10s");
         JsonElement json = JsonDocument.Parse(run.Out).RootElement;
         Assert.Multiple(() =>
         {
@@ -29,17 +29,19 @@ public sealed class StatusDetailsTests
         });
     }
 
-    // The daemon may not know yet that the others have gone on without it.
-    [TestCase(5, 2)]
-    [TestCase(3600, 0)]
-    public async Task Status_doubts_the_yes_of_a_daemon_that_stood_still_lately(int secondsAgo, int exitCode)
+    // The daemon may not know yet that the others have gone on without it. This cmap serves one connection, and
+    // after a yes status would wait for more. A doubt lasts until the timeout.
+    [TestCase("status", "10s", 5, 2)]
+    [TestCase("check", "1m", 3600, 0)]
+    public async Task Yes_of_a_daemon_that_stood_still_lately_is_doubted(
+        string command, string timeout, int secondsAgo, int exitCode)
     {
         using RawDaemon daemon = new();
         using RawDaemon cmap = new(daemon.Name + "-cmap");
         DateTimeOffset end = DateTimeOffset.UtcNow - TimeSpan.FromSeconds(secondsAgo);
         Task served = ServeNumbersAsync(
             cmap, ("stats.schedmiss.0.timestamp", (ulong)end.ToUnixTimeMilliseconds()));
-        CommandRun run = await RunAsync(daemon);
+        CommandRun run = await RunAsync(daemon, command, timeout);
         await EndedAsync(served);
         Assert.That(run.ExitCode, Is.EqualTo(exitCode), run.Error);
         Assert.That(run.Error, exitCode == 0 ? Is.Empty : Does.Contain("stalled"));
@@ -90,6 +92,7 @@ public sealed class StatusDetailsTests
         QuorumConnectionOptions options = new()
         {
             Endpoint = QuorumEndpoint.Parse(simulator.Endpoint),
+            ConnectTimeout = Wait.Bound,
             RequestTimeout = TimeSpan.FromHours(1),
         };
         using CmapConnection statistics = CmapConnection.Connect(options, CmapMap.Statistics);
@@ -110,10 +113,7 @@ public sealed class StatusDetailsTests
             ("runtime.config.totem.consensus", 3600),
             ("stats.schedmiss.0.timestamp", (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
             ("stats.schedmiss.0.delay", BitConverter.DoubleToUInt64Bits(milliseconds)));
-        QuorumConnectionOptions options = new()
-        {
-            Endpoint = QuorumEndpoint.Parse("abstract:" + cmap.Name[..^"-cmap".Length]),
-        };
+        QuorumConnectionOptions options = PatientOptions.At("abstract:" + cmap.Name[..^"-cmap".Length]);
         using CmapConnection statistics = await CmapConnection.ConnectAsync(options, CmapMap.Statistics);
         StatusDetails details = await StatusDetails.ReadAsync(
             options with { Endpoint = QuorumEndpoint.Parse("abstract:quorum-without-daemon") },
@@ -149,7 +149,7 @@ public sealed class StatusDetailsTests
             }
         });
 
-    private static async Task<CommandRun> RunAsync(RawDaemon daemon, string command = "status")
+    private static async Task<CommandRun> RunAsync(RawDaemon daemon, string command = "status", string timeout = "1m")
     {
         Task<RawPeer> serving = daemon.ServeAsync(static peer =>
         {
@@ -167,7 +167,7 @@ public sealed class StatusDetailsTests
             }
         });
         CommandRun run = await CommandRun.InvokeAsync(
-            command, "--json", "--timeout", "10s", "--endpoint", "abstract:" + daemon.Name);
+            command, "--json", "--timeout", timeout, "--endpoint", "abstract:" + daemon.Name);
         await EndedAsync(serving);
         return run;
     }

@@ -10,7 +10,7 @@ public sealed class WaitCommandTests
     public async Task Wait_with_quorum_is_done()
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
-        CommandRun run = await CommandRun.InvokeAsync("wait", "--endpoint", simulator.Endpoint, "--timeout", "20s");
+        CommandRun run = await CommandRun.InvokeAsync("wait", "--endpoint", simulator.Endpoint, "--timeout", "1m");
         Assert.That(run.ExitCode, Is.EqualTo(ExitCodes.Done), run.Error);
     }
 

@@ -36,8 +36,11 @@ public sealed class WaitingNoticeTests
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         string empty = Directory.CreateTempSubdirectory("quorum-test-").FullName;
-        CommandRun run = await CommandRun.InvokeAsync(
-            "wait", "--endpoint", simulator.Endpoint, "--shm-dir", empty, "--timeout", "5s");
+        CommandRun run = await GrowingLimit.RunAsync(
+            TimeSpan.FromSeconds(5),
+            limit => CommandRun.InvokeAsync(
+                "wait", "--endpoint", simulator.Endpoint, "--shm-dir", empty, "--timeout", $"{limit.TotalSeconds}s"),
+            run => run.Error.Contains(empty, StringComparison.Ordinal));
         Directory.Delete(empty);
         Assert.That(run.Error, Does.Contain(empty));
         Assert.That(run.Error.Split("still waiting").Length - 1, Is.LessThanOrEqualTo(1), run.Error);

@@ -63,10 +63,8 @@ public sealed class ConformanceKitTests
         await using NodeProcess script = Start("client", "--once");
         string line = await script.ReadUntilAsync(
             static line => line.StartsWith("# listening", StringComparison.Ordinal), Patience);
-        await using (QuorumConnection connection = await QuorumConnection.ConnectAsync(new QuorumConnectionOptions
-        {
-            Endpoint = QuorumEndpoint.Path(line.Split(' ')[^1]),
-        }))
+        await using (QuorumConnection connection = await QuorumConnection.ConnectAsync(
+            PatientOptions.At(QuorumEndpoint.Path(line.Split(' ')[^1]))))
         {
             await connection.TrackStartAsync(TrackFlags.Current | TrackFlags.Changes);
             Assert.That(await connection.GetQuorateAsync());

@@ -65,7 +65,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
         CorosyncNode node = cluster.Node(1);
-        using QuorumConnection old = node.Network.Run(() => QuorumConnection.Connect());
+        using QuorumConnection old = node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
         await (gently ? cluster.StopAsync(1) : cluster.KillAsync(1));
         QuorumConnectException refused =
             Assert.Throws<QuorumConnectException>(() => node.Network.Run(() => QuorumConnection.Connect()))!;
@@ -74,7 +74,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
 
         await cluster.StartNodeAsync(1);
         Assert.Throws<QuorumConnectionClosedException>(() => old.GetQuorate());
-        using QuorumConnection connection = node.Network.Run(() => QuorumConnection.Connect());
+        using QuorumConnection connection = node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
         await cluster.WaitMembersAsync([1], quorate: true);
         Assert.That(connection.GetQuorate());
     }
@@ -148,7 +148,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
             Assert.That(e.IsTransient);
         });
         await cluster.ContinueAsync(1);
-        using QuorumConnection connection = node.Network.Run(() => QuorumConnection.Connect());
+        using QuorumConnection connection = node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
         Assert.That(connection.GetQuorate());
     }
 

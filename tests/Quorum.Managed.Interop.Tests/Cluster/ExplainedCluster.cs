@@ -137,7 +137,7 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
     // what was foretold.
     private async Task<QuorumExplanation> ReadAsync(int node, bool? wanted, int? members = null)
     {
-        ClusterViewReader reader = new(new() { Endpoint = QuorumEndpoint.Path(cluster.Node(node).SocketPath) });
+        ClusterViewReader reader = new(PatientOptions.At(QuorumEndpoint.Path(cluster.Node(node).SocketPath)));
         await using (reader)
         {
             ClusterView view = new();

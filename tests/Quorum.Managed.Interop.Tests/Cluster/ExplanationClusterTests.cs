@@ -147,7 +147,7 @@ public sealed class ExplanationClusterTests : CorosyncFixture
     private static async Task<string> ExplainAsync(CorosyncCluster cluster, int node, string votes)
     {
         await using ClusterViewReader reader =
-            new(new() { Endpoint = QuorumEndpoint.Path(cluster.Node(node).SocketPath) });
+            new(PatientOptions.At(QuorumEndpoint.Path(cluster.Node(node).SocketPath)));
         using CancellationTokenSource limit = new(TestSupport.Wait.Bound);
         string text;
         do

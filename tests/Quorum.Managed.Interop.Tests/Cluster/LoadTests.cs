@@ -116,7 +116,7 @@ public sealed class LoadTests : CorosyncFixture
         WaitForNoConnectionFiles(node);
         for (int i = 0; i < 5; i++)
         {
-            node.Network.Run(() => { QuorumConnection.Connect().GetQuorate(); });
+            node.Network.Run(() => { QuorumConnection.Connect(PatientOptions.Local).GetQuorate(); });
         }
 
         bool Collected()
@@ -137,14 +137,15 @@ public sealed class LoadTests : CorosyncFixture
             // namespace of the node.
             if (i % 2 == 0 || new CorosyncClusterOptions().Ipc == ClusterIpc.Socket)
             {
-                using QuorumConnection connection = node.Network.Run(() => QuorumConnection.Connect());
+                using QuorumConnection connection =
+                    node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
                 connection.TrackStart(TrackFlags.Current);
                 Assert.That(connection.GetQuorate());
             }
             else
             {
                 await using QuorumConnection connection =
-                    await node.Network.RunAsync(() => QuorumConnection.ConnectAsync().AsTask());
+                    await node.Network.RunAsync(() => QuorumConnection.ConnectAsync(PatientOptions.Local).AsTask());
                 Assert.That(await connection.GetQuorateAsync());
             }
         }

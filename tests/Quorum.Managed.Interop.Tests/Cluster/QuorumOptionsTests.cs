@@ -113,10 +113,11 @@ public sealed class QuorumOptionsTests : CorosyncFixture
         try
         {
             daemons.AddRange(real.Nodes.Where(node => IsUp(node.Id))
-                .Select(static node => node.Network.Run(static () => VoteQuorumConnection.Connect())));
+                .Select(static node =>
+                    node.Network.Run(static () => VoteQuorumConnection.Connect(PatientOptions.Local))));
             simulated.AddRange(simulators.Simulators.Where(simulator => IsUp((int)simulator.Node))
                 .Select(static simulator =>
-                    VoteQuorumConnection.Connect(new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) })));
+                    VoteQuorumConnection.Connect(PatientOptions.At(simulator.Endpoint))));
             await Wait.UntilAsync(
                 () =>
                 {

@@ -43,7 +43,8 @@ public sealed class SingleNodeTests : CorosyncFixture
     public async Task Connect_to_a_daemon_without_provider_has_the_type_free()
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync(new() { Provider = ClusterProvider.None });
-        using QuorumConnection connection = cluster.Node(1).Network.Run(() => QuorumConnection.Connect());
+        using QuorumConnection connection =
+            cluster.Node(1).Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
         Assert.That(connection.QuorumType, Is.EqualTo(QuorumType.Free));
     }
 
@@ -130,7 +131,7 @@ public sealed class SingleNodeTests : CorosyncFixture
         // Not ConnectAsync: it looks for the files on a second connection, which another thread makes, and that thread
         // is outside of the node's network.
         QuorumConnectException e = Assert.Throws<QuorumConnectException>(
-            () => node.Network.Run(() => QuorumConnection.Connect()))!;
+            () => node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local)))!;
         string directory = $"/dev/shm/qb-{node.Pid}-{Environment.ProcessId}-.*";
         Assert.Multiple(() =>
         {

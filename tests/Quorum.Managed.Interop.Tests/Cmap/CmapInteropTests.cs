@@ -202,7 +202,8 @@ public sealed partial class CmapInteropTests(ClusterIpc ipc) : CorosyncFixture
     public async Task Connection_of_a_daemon_that_stopped_is_closed()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Ipc = ipc });
-        await using CmapConnection cmap = cluster.Node(1).Network.Run(() => CmapConnection.Connect());
+        await using CmapConnection cmap =
+            cluster.Node(1).Network.Run(() => CmapConnection.Connect(PatientOptions.Local));
         await cluster.StopAsync(1);
         Assert.That(
             async () => await cmap.GetUInt64Async("totem.token"),
@@ -253,6 +254,8 @@ public sealed partial class CmapInteropTests(ClusterIpc ipc) : CorosyncFixture
         {
             Endpoint = QuorumEndpoint.Abstract("quorum"),
             MaxMessageSize = maxMessageSize,
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
         };
         return Node.Network.RunAsync(async () => async && ipc == ClusterIpc.SharedMemory
             ? await CmapConnection.ConnectAsync(options, map)

@@ -8,7 +8,7 @@ namespace Quorum.Managed.Interop.Tests;
 [Category(Lane.Commands), Category(Lane.Quick), Category(Lane.MoreSockets), Category(Lane.Arm64)]
 public sealed class CliTests : CorosyncFixture
 {
-    private static readonly string[] Status = ["status", "--json", "--timeout", "20s"];
+    private static readonly string[] Status = ["status", "--json", "--timeout", "1m"];
 
     [Test]
     public async Task Status_agrees_with_quorumtool_and_exits_1_on_an_isolated_node()

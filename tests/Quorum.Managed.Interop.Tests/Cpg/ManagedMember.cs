@@ -31,6 +31,7 @@ internal sealed class ManagedMember : CpgTranscript
         network.Run(() => CpgConnection.Connect((options ?? new()) with
         {
             Endpoint = QuorumEndpoint.Abstract("quorum"),
+            ConnectTimeout = Wait.Bound,
             RequestTimeout = Wait.Bound,
         }));
 

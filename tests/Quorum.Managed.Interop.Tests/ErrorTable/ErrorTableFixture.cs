@@ -28,20 +28,21 @@ public abstract partial class ErrorTableFixture : CorosyncFixture
             static entry => entry.Groups["codes"].Value,
             StringComparer.Ordinal);
 
-    private protected static QuorumConnectionOptions Quick { get; } = new()
+    private protected static QuorumConnectionOptions Usual { get; } = new()
     {
-        ConnectTimeout = TimeSpan.FromSeconds(5),
+        ConnectTimeout = Wait.Bound,
+        RequestTimeout = Wait.Bound,
         Endpoint = QuorumEndpoint.Abstract("quorum"),
     };
 
     private protected static QuorumConnection ConnectTo(CorosyncNode node, QuorumConnectionOptions? options = null) =>
-        node.Network.Run(() => QuorumConnection.Connect(options ?? Quick));
+        node.Network.Run(() => QuorumConnection.Connect(options ?? Usual));
 
     private protected static QuorumConnection ConnectTo(string path) =>
-        QuorumConnection.Connect(Quick with { Endpoint = QuorumEndpoint.Path(path) });
+        QuorumConnection.Connect(Usual with { Endpoint = QuorumEndpoint.Path(path) });
 
     private protected static QuorumConnection ConnectTo(RawDaemon daemon) =>
-        QuorumConnection.Connect(Quick with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) });
+        QuorumConnection.Connect(Usual with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) });
 
     /// <summary>
     /// Asserts that the action fails as the document says for the message of this test, and that the message contains
@@ -95,7 +96,7 @@ public abstract partial class ErrorTableFixture : CorosyncFixture
                 }
             }
         });
-        QuorumConnectionOptions options = Quick with
+        QuorumConnectionOptions options = Usual with
         {
             Endpoint = QuorumEndpoint.Abstract(daemon.Name),
             ConnectTimeout = limit,

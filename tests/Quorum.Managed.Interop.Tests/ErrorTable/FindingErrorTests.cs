@@ -78,7 +78,7 @@ public sealed class FindingErrorTests : ErrorTableFixture
     {
         // The network namespace of this process has no daemon: the nodes of a cluster have namespaces of their own.
         Expect(
-            () => QuorumConnection.Connect(Quick), "network namespace", "--network=host", "force-filesystem-sockets");
+            () => QuorumConnection.Connect(Usual), "network namespace", "--network=host", "force-filesystem-sockets");
     }
 
     [Row(
@@ -96,7 +96,7 @@ public sealed class FindingErrorTests : ErrorTableFixture
     public void Descriptor_limit()
     {
         using RawDaemon daemon = new();
-        QuorumConnectionOptions options = Quick with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
+        QuorumConnectionOptions options = Usual with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
         // The first connect of a process opens descriptors for other things too, so it must come before.
         QuorumConnectionOptions first = options with { ConnectTimeout = TimeSpan.FromMilliseconds(1) };
         Assert.Throws<QuorumConnectException>(() => QuorumConnection.Connect(first));

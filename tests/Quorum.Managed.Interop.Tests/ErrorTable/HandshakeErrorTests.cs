@@ -97,7 +97,7 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
         await cluster.PauseAsync(1);
-        QuorumConnectionOptions options = Quick with { ConnectTimeout = TimeSpan.FromMilliseconds(300) };
+        QuorumConnectionOptions options = Usual with { ConnectTimeout = TimeSpan.FromMilliseconds(300) };
         Expect(() => ConnectTo(cluster.Node(1), options), "did not answer the handshake within 0.3 s");
     }
 
@@ -117,5 +117,5 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
     }
 
     private static QuorumConnection ConnectAsNobody(CorosyncNode node, IReadOnlyList<uint> groups) =>
-        node.Network.Run(() => OtherUser.Run(Nobody, Nobody, groups, () => QuorumConnection.Connect(Quick)));
+        node.Network.Run(() => OtherUser.Run(Nobody, Nobody, groups, () => QuorumConnection.Connect(Usual)));
 }

@@ -38,7 +38,7 @@ public sealed class MappingErrorTests : ErrorTableFixture
             peer.Send(RawPeer.Acceptance(1, 65536, names[0], names[1], names[2]));
             return peer;
         });
-        QuorumConnectionOptions options = Quick with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
+        QuorumConnectionOptions options = Usual with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
         Expect(() => OtherUser.Run(Nobody, Nobody, [], () => QuorumConnection.Connect(options)), "permission denied");
         serving.Result.Dispose();
     }

@@ -50,7 +50,7 @@ public sealed class MountingErrorTests : ErrorTableFixture
         string path = RootOf(container) + "/run/quorum";
         await cluster.StopAsync(1);
         await cluster.StartNodeAsync(1);
-        QuorumConnectionOptions options = Quick with { Endpoint = QuorumEndpoint.Path(path) };
+        QuorumConnectionOptions options = Usual with { Endpoint = QuorumEndpoint.Path(path) };
         foreach (WaitStrategy strategy in (WaitStrategy[])[WaitStrategy.Blocking, WaitStrategy.Polling])
         {
             QuorumConnectException e = Assert.Throws<QuorumConnectException>(
@@ -99,7 +99,7 @@ public sealed class MountingErrorTests : ErrorTableFixture
         await using NodeProcess container = await MountAsync(
             cluster.Node(1), "mount --bind /dev/shm /dev/shm; mount -o remount,bind,ro /dev/shm");
         QuorumConnectionOptions options =
-            Quick with { SharedMemoryDirectory = RootOf(container) + "/dev/shm", WaitStrategy = WaitStrategy.Polling };
+            Usual with { SharedMemoryDirectory = RootOf(container) + "/dev/shm", WaitStrategy = WaitStrategy.Polling };
         string[] words = ["mounted read-only", "without :ro", "readOnly"];
         Expect(() => ConnectTo(cluster.Node(1), options), words);
         Expect(() => ConnectTo(cluster.Node(1), options with { WaitStrategy = WaitStrategy.Blocking }), words);
@@ -110,7 +110,7 @@ public sealed class MountingErrorTests : ErrorTableFixture
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync();
         QuorumConnectionOptions options =
-            Quick with { SharedMemoryDirectory = "/nowhere/shm", WaitStrategy = WaitStrategy.Polling };
+            Usual with { SharedMemoryDirectory = "/nowhere/shm", WaitStrategy = WaitStrategy.Polling };
         string[] words = ["/nowhere/shm does not exist", "-v /dev/shm:"];
         Expect(() => ConnectTo(cluster.Node(1), options), words);
         Expect(() => ConnectTo(cluster.Node(1), options with { WaitStrategy = WaitStrategy.Blocking }), words);
@@ -121,7 +121,7 @@ public sealed class MountingErrorTests : ErrorTableFixture
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync();
         QuorumConnectionOptions options =
-            Quick with { SharedMemoryDirectory = "/etc/passwd", WaitStrategy = WaitStrategy.Polling };
+            Usual with { SharedMemoryDirectory = "/etc/passwd", WaitStrategy = WaitStrategy.Polling };
         Expect(() => ConnectTo(cluster.Node(1), options), "/etc/passwd is not a directory");
         Expect(
             () => ConnectTo(cluster.Node(1), options with { WaitStrategy = WaitStrategy.Blocking }),

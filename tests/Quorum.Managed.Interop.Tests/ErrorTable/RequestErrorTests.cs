@@ -11,7 +11,7 @@ public sealed class RequestErrorTests : ErrorTableFixture
     public async Task Daemon_hung_request()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
-        QuorumConnectionOptions options = Quick with { RequestTimeout = TimeSpan.FromMilliseconds(300) };
+        QuorumConnectionOptions options = Usual with { RequestTimeout = TimeSpan.FromMilliseconds(300) };
         using QuorumConnection connection = ConnectTo(cluster.Node(1), options);
         await cluster.PauseAsync(1);
         Expect(() => connection.GetQuorate(), "quorum did not answer within 0.3 s", "may be stopped");

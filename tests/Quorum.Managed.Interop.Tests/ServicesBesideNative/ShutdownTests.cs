@@ -102,7 +102,7 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
 
     private async Task<CfgConnection> TrackAsync()
     {
-        CfgConnection cfg = Node.Network.Run(() => CfgConnection.Connect());
+        CfgConnection cfg = Node.Network.Run(() => CfgConnection.Connect(PatientOptions.Local));
         await cfg.TrackStartAsync();
         return cfg;
     }

@@ -39,7 +39,7 @@ public sealed class FrozenClientTests : CorosyncFixture
         string[] status = [program, "status"];
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Ipc = ipc });
         CorosyncNode node = cluster.Node(1);
-        using QuorumConnection other = node.Network.Run(() => QuorumConnection.Connect());
+        using QuorumConnection other = node.Network.Run(() => QuorumConnection.Connect(PatientOptions.Local));
         _ = Asked(other) + Connected(node);
         LeakCheck before = LeakCheck.Take(cluster.DaemonPids);
         int descriptors = Descriptors(node);

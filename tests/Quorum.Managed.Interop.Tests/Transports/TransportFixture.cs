@@ -40,7 +40,8 @@ public abstract class TransportFixture(ClusterIpc ipc, bool path, WaitStrategy s
     private protected QuorumConnection Connect(TimeSpan? requestTimeout = null) => Node.Network.Run(() => QuorumConnection.Connect(new()
     {
         Endpoint = path ? QuorumEndpoint.Path(Node.Root + "/tmp/quorum") : QuorumEndpoint.Abstract("quorum"),
-        RequestTimeout = requestTimeout ?? TimeSpan.FromSeconds(5),
+        ConnectTimeout = Wait.Bound,
+        RequestTimeout = requestTimeout ?? Wait.Bound,
         WaitStrategy = strategy,
     }));
 }
