@@ -110,7 +110,7 @@ internal sealed partial class Checker
         }
 
         Story.Tell($"{process} leads, with token ..{token % 1_000_000:D6}");
-        Require(token > process.TokenFloor, $"{process} leads with a token that the store has refused");
+        Require(token > stint.TokenFloor, $"{process} leads with a token that the store has refused");
         if (source == LeaderSource.Pacemaker)
         {
             // It may give the same token again to the same node.

@@ -3,8 +3,9 @@ namespace Quorum.Managed.Simulation.Tests;
 // The promises that something happens: work starts again, somebody leads, and a process that is stopped ends.
 internal sealed partial class Checker
 {
-    // A monitor, and an election with its lease, its two groups and Pacemaker's key.
-    private const int MostConnections = 9;
+    // A monitor, and an election with its lease, its two groups and Pacemaker's key. The connections of a term under
+    // Pacemaker can still be open when the next attempt makes its own.
+    private const int MostConnections = 12;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -29,7 +30,9 @@ internal sealed partial class Checker
         foreach (UserProcess process in world.Processes)
         {
             quietSince = Moment.Later(quietSince, process.WellSince);
-            Require(process.Sessions.Count <= MostConnections, $"{process} has {process.Sessions.Count} connections");
+            Require(
+                process.Sessions.Count <= MostConnections,
+                $"{process} has too many connections: {string.Join(", ", process.Sessions)}");
         }
 
         (string? Text, UserProcess? Of) missing = Now > quietSince ? WhatIsMissing() : ("a fault lasts", null);

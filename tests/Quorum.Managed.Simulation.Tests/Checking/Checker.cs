@@ -108,9 +108,10 @@ internal sealed partial class Checker(World world)
         }
 
         // Whether or not a process there has taken that lease.
-        TimeSpan longest = client.ConsensusWithin(ReloadSpread).Longest - LeaseMargin;
+        TimeSpan known = client.ConsensusWithin(ReloadSpread).Longest;
         foreach (Ring other in Cluster.Rings)
         {
+            TimeSpan longest = (other.Consensus < known ? other.Consensus : known) - LeaseMargin;
             Require(
                 other.WholeAt + longest < Now || other.Sequence >= ring || members.HasAll(other.Entered)
                     || !Cluster.Configuration.IsExclusive(other.Members) || IsLearningTimeouts(client),

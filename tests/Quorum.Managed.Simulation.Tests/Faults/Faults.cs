@@ -194,6 +194,7 @@ internal sealed class Faults(World world)
                 return $"an administrator makes {daemon.Totem.Ring} quorate";
             case Fault.ResourceMoved when setup.PacemakerStart is not null:
                 world.Pacemaker.Move();
+                Cluster.Disturb();
                 return "an administrator moves the resource";
             case Fault.Deployment:
                 world.Processes.ForEach(static process => process.Terminate());

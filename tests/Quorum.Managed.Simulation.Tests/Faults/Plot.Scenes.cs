@@ -20,7 +20,7 @@ internal sealed partial class Plot
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
             .. Times(9, Timing != setup.Reloaded, ReloadAsync),
             .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
-            .. Times(3, isLive, LateStartAsync),
+            .. Times(7, isLive, LateStartAsync),
             .. Times(3, isLive, OldNewsAsync),
         ];
 
@@ -118,7 +118,7 @@ internal sealed partial class Plot
         faults.Apply(Fault.DaemonStops, node, Timing.Consensus);
     }
 
-    // A program starts on a node that was excluded during a stall, and pauses before it knows of the stall.
+    // A program starts on a node that was excluded during a stall, and has bad luck before it knows of the stall.
     private async Task LateStartAsync()
     {
         Node node = Victim();
@@ -129,7 +129,14 @@ internal sealed partial class Plot
         faults.Apply(Fault.Kill, node, default);
         await NextAsync(Occasion.MonitorConnects);
         await Scheduler.Sleep(Chance.UpTo(Glance));
-        Pause(node, Chance.Seconds(0.5, 1.5));
+        if (Chance.OneIn(2))
+        {
+            Pause(node, Chance.Seconds(0.5, 1.5));
+        }
+        else
+        {
+            faults.Apply(Fault.ClockIsSet, node, default);
+        }
     }
 
     // A program sleeps through a new ring. Then its machine and the one before it in the ring sleep until they are

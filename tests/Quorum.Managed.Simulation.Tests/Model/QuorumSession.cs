@@ -7,6 +7,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 {
     private bool _tracks;
     private Moment? _firstAnswerAt;
+    private Moment _clockSetBefore;
 
     // The rings of the last node list and of the last quorum notification that the client has read.
     private ulong _readList;
@@ -59,6 +60,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (id == QuorumRequestIds.TrackStart)
         {
             (_tracks, Client.ConnectedAt) = (true, Scheduler.Now);
+            _clockSetBefore = Daemon.Node.Machine.WallClockSetAt;
             Client.ForgetTimings();
             TellNodes(default, default);
             TellQuorum();
@@ -97,11 +99,11 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             Client.Yes = question;
 
             // A monitor that connects after a stall knows it only from the record. It overlooks the stall if that is
-            // older than corosync's timeouts, or if the wall clock was set since.
+            // older than corosync's timeouts, or if the wall clock was set between the stall and the connecting.
             Node node = Daemon.Node;
             bool isOutdated = Daemon.Outdated is var (ring, wokeAt) && ring == Daemon.Totem.Ring
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
-                && !(node.Machine.WallClockSetAt > wokeAt && _firstAnswerAt >= wokeAt);
+                && _clockSetBefore <= wokeAt;
             Client.CurrentYesAskedAt = isOutdated ? Client.CurrentYesAskedAt : question.At;
         }
     }

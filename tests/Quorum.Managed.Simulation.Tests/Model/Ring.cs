@@ -16,6 +16,10 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     // How long its members need to finish it, if nothing is lost.
     public TimeSpan TimeToCommit { get; } = Chance.Milliseconds(0, Chance.Of(20, 80));
 
+    // How often its token goes round in that time: twice to commit it, and then for the messages of the rings before.
+    // The more of those have to be sent again, the more rounds it takes.
+    public int RoundsToFinish { get; } = Chance.Of(4, 6, 8);
+
     // The nodes that have finished it.
     public NodeSet Entered { get; set; }
 
@@ -28,10 +32,14 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     // Every member has passed on its token at this time or later. No lease of this ring may count from a later time.
     public Moment WholeAt { get; private set; }
 
-    public void NotePassed(int node)
+    // The longest consensus timeout under which its token went round. A later reload makes no lease of it longer.
+    public TimeSpan Consensus { get; private set; }
+
+    public void NotePassed(Node node)
     {
-        _passedAt[node] = Scheduler.Now;
-        WholeAt = _passedAt[members.After(node)];
+        _passedAt[node.Id] = Scheduler.Now;
+        WholeAt = _passedAt[members.After(node.Id)];
+        Consensus = node.Timing.Consensus > Consensus ? node.Timing.Consensus : Consensus;
     }
 
     public override string ToString() => $"ring {sequence} of {members}";

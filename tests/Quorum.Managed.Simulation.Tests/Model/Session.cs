@@ -170,6 +170,8 @@ internal abstract class Session(Client client, Daemon daemon) : IpcTransport
 
     public override void Break() => End();
 
+    public override string ToString() => $"{GetType().Name} of its {(client.IsElection ? "election" : "monitor")}";
+
     public override void Close()
     {
         _isClosed = true;

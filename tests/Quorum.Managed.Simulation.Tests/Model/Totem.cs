@@ -5,9 +5,8 @@ namespace Quorum.Managed.Simulation.Tests;
 // are those of protocol-docs/daemon-behaviour.md. ModelTests compares them with recordings of real daemons.
 internal sealed class Totem
 {
-    // A new ring's token first goes round as the commit token, and then for the messages of the rings before.
+    // A new ring's token first goes round as the commit token.
     private const int CommitRounds = 2;
-    private const int RecoveryRounds = 4;
 
     // The lowest node holds the token after this many rounds without a message. corosync makes 30, which costs time
     // and shows the library nothing more.
@@ -127,7 +126,7 @@ internal sealed class Totem
             return;
         }
 
-        if (_phase == Phase.Commit && round >= RecoveryRounds)
+        if (_phase == Phase.Commit && round >= ring.RoundsToFinish)
         {
             Enter(ring);
         }
@@ -185,10 +184,10 @@ internal sealed class Totem
         if (_isHeld)
         {
             _isHeld = false;
-            ring.NotePassed(_node.Id);
+            ring.NotePassed(_node);
         }
 
-        TimeSpan delay = IsOperational ? TimeSpan.Zero : ring.TimeToCommit / (RecoveryRounds * ring.Members.Count);
+        TimeSpan delay = IsOperational ? TimeSpan.Zero : ring.TimeToCommit / (ring.RoundsToFinish * ring.Members.Count);
         Cluster.Send(_token, ring.Members.After(_node.Id), delay);
     }
 

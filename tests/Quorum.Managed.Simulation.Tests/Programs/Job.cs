@@ -225,6 +225,9 @@ internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
 
     public Moment BeganAt { get; } = Scheduler.Now;
 
+    // Its token must be higher than all that the store had named until then.
+    public ulong TokenFloor { get; } = job.Process.TokenFloor;
+
     public Moment? ToldAt { get; set; }
 
     public Moment? EndedAt { get; set; }

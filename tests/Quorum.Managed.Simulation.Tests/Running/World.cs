@@ -18,6 +18,7 @@ internal sealed class World
         Cluster = new Cluster(Setup.Configuration);
         Checker = new Checker(this);
         Pacemaker = new Pacemaker(this);
+        Cluster.Happened += AuditAtNewRing;
         if (Setup.PacemakerStart is { } start)
         {
             Scheduler.After(start, Pacemaker.Run);
@@ -133,6 +134,16 @@ internal sealed class World
             node.Machine.Boot();
             node.StartDaemon();
         };
+    }
+
+    // The time between a new ring and its notification is too short for the regular audits.
+    private void AuditAtNewRing(Occasion occasion, Node node)
+    {
+        if (occasion == Occasion.RingEntered)
+        {
+            Processes.FindAll(process => process.Node == node)
+                .ForEach(process => process.Post(() => Checker.Audit(process), Runner.Thread));
+        }
     }
 
     private void StartLater(Node node, TimeSpan time)

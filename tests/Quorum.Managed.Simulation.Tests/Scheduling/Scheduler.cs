@@ -109,6 +109,12 @@ internal static class Scheduler
             && !ExecutionContext.IsFlowSuppressed())
         {
             TimeSpan time = process.Interrupt();
+            if (time == TimeSpan.Zero)
+            {
+                // Not even the steps that are overdue may run, because they could need a lock that this one holds.
+                return;
+            }
+
             (Depth, process.Interrupted) = (Depth + 1, process.Interrupted + 1);
             RunUntil(Now + time);
             (Depth, process.Interrupted) = (Depth - 1, process.Interrupted - 1);
@@ -143,7 +149,7 @@ internal sealed class Step(SimulatedProcess? process, object work, Runner runner
 {
     public SimulatedProcess? Process => process;
 
-    public Runner Runner => runner;
+    public Runner Runner { get; set; } = runner;
 
     public object? Work { get; set; } = work;
 

@@ -83,10 +83,15 @@ internal class SimulatedProcess(int number, Machine machine)
         Moment now = Scheduler.Now;
         TimeSpan slept = machine.Suspended - step.Suspended;
         step.Suspended = machine.Suspended;
+        if (step.Runner == Runner.Timer && slept > TimeSpan.Zero)
+        {
+            return now + slept;
+        }
+
+        // A timer that has fired only waits for a thread, so a later suspension does not make it longer.
+        step.Runner = step.Runner == Runner.Timer ? Runner.Pool : step.Runner;
         Moment free = step.Runner == Runner.Thread ? AwakeSince : WellSince;
-        return step.Runner == Runner.Timer && slept > TimeSpan.Zero ? now + slept
-            : free > now && !(step.IsLeaseStep && now < _leaseGoesOnUntil) ? free
-            : null;
+        return free > now && !(step.IsLeaseStep && now < _leaseGoesOnUntil) ? free : null;
     }
 
     // For how long the present thread stands still. No other thread of this process may need a lock that it holds,

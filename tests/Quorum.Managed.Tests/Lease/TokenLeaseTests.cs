@@ -125,6 +125,18 @@ public sealed class TokenLeaseTests
     }
 
     [Test]
+    public void Tokens_of_a_ring_that_was_forming_at_the_first_reading_do_not_renew_it()
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        int end = scene.End;
+        scene.Gather();
+        scene.State = scene.State with { CommitEntered = scene.State.CommitEntered + 1 };
+        scene.Tell(LeaseScene.All);
+        scene.Pass(150, every: 5);
+        Assert.That(scene.End, Is.EqualTo(end));
+    }
+
+    [Test]
     public void Tokens_that_lay_in_the_daemons_sockets_do_not_renew_it()
     {
         LeaseScene scene = LeaseScene.Quorately();

@@ -73,6 +73,28 @@ public sealed class GapTests
         AskInVain();
     }
 
+    [Test]
+    public void A_stall_before_the_connect_counts_if_the_clock_is_set_forward_before_the_record_is_first_read()
+    {
+        _tokens = 0;
+        _stall = Stalled(TimeSpan.FromSeconds(1));
+        Connect();
+        Ask(look: false);
+        _time.Set(TimeSpan.FromHours(1));
+        AskInVain();
+    }
+
+    [Test]
+    public void An_old_stall_delays_no_first_yes_if_the_clock_is_set_meanwhile([Values(-20, 20, 3600)] int seconds)
+    {
+        _stall = Stalled(TimeSpan.FromMinutes(1));
+        Connect();
+        Ask(look: false);
+        _time.Set(TimeSpan.FromSeconds(seconds));
+        Ask();
+        Assert.That(Now.IsQuorate);
+    }
+
     // Such a record has no age. A token that comes round the ring shows that nobody excluded this node.
     [Test]
     public void A_stall_in_the_future_of_a_clock_that_was_set_back_is_doubted_until_the_token_comes()
