@@ -1,16 +1,14 @@
 using System.IO.Pipes;
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Xml;
-
-[assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+using static Quorum.Managed.Programs.SpawnCalls;
 
 namespace Quorum.Managed.Programs;
 
 // Runs one of Pacemaker's tools, and reads its XML while the tool writes it: a large cluster's answer has megabytes.
 // The tool gets none of the caller's variables, because CIB_file, CIB_shadow and others lead it to another cluster.
 // .NET's Process is not used, because it aborts a program that reaps all of its children, as quorum exec does.
-internal static partial class PacemakerTool
+internal static class PacemakerTool
 {
     // The tools are in sbin, which is not in every user's path.
     private static readonly string[] SystemFolders = ["/usr/sbin", "/sbin", "/usr/local/sbin"];
@@ -145,32 +143,4 @@ internal static partial class PacemakerTool
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
-    private static unsafe partial int Spawn(
-        int* pid, string path, void* actions, void* attributes, [In] string?[] arguments, [In] string?[] environment);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_init")]
-    private static unsafe partial int InitAttributes(void* attributes);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setflags")]
-    private static unsafe partial int SetFlags(void* attributes, short flags);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_init")]
-    private static unsafe partial int InitActions(void* actions);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_adddup2")]
-    private static unsafe partial int AddDup2(void* actions, int descriptor, int target);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_addopen", StringMarshalling = StringMarshalling.Utf8)]
-    private static unsafe partial int AddOpen(void* actions, int target, string path, int flags, uint mode);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_destroy")]
-    private static unsafe partial int DestroyActions(void* actions);
-
-    [LibraryImport("libc", EntryPoint = "waitpid")]
-    private static partial int Waitpid(int pid, nint status, int options);
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, SignalNumber signal);
 }
