@@ -98,6 +98,7 @@ internal sealed partial class Checker
     public static void Disposed(UserProcess process) => Require(
         !process.Sessions.Exists(static session =>
             session is CpgSession { IsJoining: true } joining && Now - joining.JoinAskedAt < Patience - Slack)
+            || Now - process.StoppingSince > Patience - Slack
             || process.Jobs.Exists(static job => job.Last is { IsOverdue: true } or { EndedAt: null }),
         $"{process} has disposed its election while a join waits");
 
@@ -162,7 +163,7 @@ internal sealed partial class Checker
         Moment runs = Moment.Later(process.AwakeSince, stint.BeganAt);
         Require(!HadTime(runs, loss.At, Now), $"{stint} is not told to stop, although {loss.Why}");
         Require(
-            !stopsInTime || !HadTime(runs, LeaseEnds(stint.Client) - stint.Job.LeastGrace, Now),
+            !stopsInTime || !HadTime(runs, LeaseEnds(stint.Client, isRelied: true) - stint.Job.LeastGrace, Now),
             $"{stint} is not told to stop, although less than its grace is left of any lease");
         Require(
             stint.ResignedAt is not { } resigned || !HadTime(runs, resigned, Now),

@@ -131,8 +131,8 @@ internal sealed partial class Checker(World world)
     }
 
     // The latest end of a lease on this node: the consensus timeout less the margin, from the last time at which all
-    // members of a ring with the majority passed on the token.
-    private Moment LeaseEnds(Client client)
+    // members of a ring with the majority passed on the token. isRelied: work relies on it, as a term always does.
+    private Moment LeaseEnds(Client client, bool isRelied = false)
     {
         Node node = client.Process.Node;
         Moment whole = default;
@@ -142,14 +142,17 @@ internal sealed partial class Checker(World world)
             whole = counts ? Moment.Later(whole, ring.WholeAt) : whole;
         }
 
-        // The exception of docs/lease.md, "What it rests on", in which a copy of a token can pass as fresh.
-        TimeSpan copy = whole - Cluster.TokenHarmedAt < node.Timing.Token ? node.Timing.Hold : TimeSpan.Zero;
+        // The exceptions of docs/lease.md, "What it rests on", in which a copy of a token can pass as fresh.
+        TimeSpan copy = whole - Cluster.TokenRepeatedAt < node.Timing.Token ? node.Timing.Token
+            : whole - Cluster.TokenLostAt < node.Timing.Token ? node.Timing.Hold
+            : TimeSpan.Zero;
         (TimeSpan shortest, TimeSpan longest) = client.ConsensusWithin(ReloadSpread);
         Moment end = whole + WithDrift(IsLearningTimeouts(client) ? longest : shortest);
 
-        // A term keeps the lease that it had when shorter timeouts were read.
+        // Work keeps the lease that it had when shorter timeouts were read.
         Moment before = whole < client.TimingChangedAt ? whole : client.TimingChangedAt;
-        return (client.IsElection ? Moment.Later(end, before + WithDrift(longest)) : end) - LeaseMargin + copy;
+        end = isRelied || client.IsElection ? Moment.Later(end, before + WithDrift(longest)) : end;
+        return end - LeaseMargin + copy;
     }
 
     private static bool IsLearningTimeouts(Client client) =>

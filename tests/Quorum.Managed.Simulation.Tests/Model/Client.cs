@@ -23,7 +23,9 @@ internal sealed class Client(UserProcess process)
 
     public bool IsRefused { get; set; }
 
-    // When it last connected.
+    // When it first and last connected.
+    public Moment? FirstConnectedAt { get; set; }
+
     public Moment ConnectedAt { get; set; }
 
     // The newest node list, and when it was sent.

@@ -29,8 +29,10 @@ internal sealed class Cluster
 
     public int TokensToRepeat { get; set; }
 
-    // When it last did either.
-    public Moment? TokenHarmedAt { get; private set; }
+    // When it last did so.
+    public Moment? TokenLostAt { get; private set; }
+
+    public Moment? TokenRepeatedAt { get; private set; }
 
     // The last fault, repair or new ring; in the future while a fault lasts that keeps any side from working.
     public Moment DisturbedUntil { get; private set; }
@@ -70,7 +72,8 @@ internal sealed class Cluster
         {
             (copies, TokensToLose, TokensToRepeat) = TokensToLose > 0
                 ? (0, TokensToLose - 1, TokensToRepeat) : (2, 0, TokensToRepeat - 1);
-            TokenHarmedAt = Scheduler.Now;
+            TokenLostAt = copies == 0 ? Scheduler.Now : TokenLostAt;
+            TokenRepeatedAt = copies == 2 ? Scheduler.Now : TokenRepeatedAt;
             Disturb();
         }
 

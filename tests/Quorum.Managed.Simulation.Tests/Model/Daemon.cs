@@ -59,7 +59,8 @@ internal sealed class Daemon
     public Moment SlowUntil { get; set; }
 
     // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
-    public (Ring Ring, Moment WokeAt)? Outdated { get; private set; }
+    // IsRecorded is false after a suspension of the machine.
+    public (Ring Ring, Moment WokeAt, bool IsRecorded)? Outdated { get; private set; }
 
     public void WhenAwake(Action action)
     {
@@ -192,7 +193,7 @@ internal sealed class Daemon
         if (stall > token + Node.Timing.Consensus && Node.Cluster.Rings.Exists(ring =>
             ring.Sequence > own.Sequence && !ring.Members.Has(Node.Id) && own.Members - ring.Members != own.Members))
         {
-            Outdated = (own, Scheduler.Now);
+            Outdated = (own, Scheduler.Now, !_isSuspended);
         }
 
         // Mostly the timers run first. Otherwise a token that has waited counts as new.

@@ -60,6 +60,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (id == QuorumRequestIds.TrackStart)
         {
             (_tracks, Client.ConnectedAt) = (true, Scheduler.Now);
+            Client.FirstConnectedAt ??= Scheduler.Now;
             _clockSetBefore = Daemon.Node.Machine.WallClockSetAt;
             Client.ForgetTimings();
             TellNodes(default, default);
@@ -99,9 +100,11 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             Client.Yes = question;
 
             // A monitor that connects after a stall knows it only from the record. It overlooks the stall if that is
-            // older than corosync's timeouts, or if the wall clock was set between the stall and the connecting.
+            // older than corosync's timeouts, or if the wall clock was set between the stall and the connecting. If it
+            // first connects after a suspension, any totem token convinces it. docs/monitor.md, "Limits".
             Node node = Daemon.Node;
-            bool isOutdated = Daemon.Outdated is var (ring, wokeAt) && ring == Daemon.Totem.Ring
+            bool isOutdated = Daemon.Outdated is var (ring, wokeAt, isRecorded) && ring == Daemon.Totem.Ring
+                && (isRecorded || !(Client.FirstConnectedAt > wokeAt && Daemon.Totem.CountedTokenAt > wokeAt))
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
                 && _clockSetBefore <= wokeAt;
             Client.CurrentYesAskedAt = isOutdated ? Client.CurrentYesAskedAt : question.At;

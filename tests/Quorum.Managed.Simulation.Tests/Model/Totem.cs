@@ -69,6 +69,9 @@ internal sealed class Totem
     // When the last token came that was no copy, by the node's clock.
     public TimeSpan FreshTokenAt { get; private set; }
 
+    // When the last token or copy came.
+    public Moment CountedTokenAt { get; private set; }
+
     private NodeSet Self => NodeSet.Of(_node.Id);
 
     private Cluster Cluster => _node.Cluster;
@@ -116,6 +119,7 @@ internal sealed class Totem
         Ring ring = token.Ring;
         int round = token.Hop / ring.Members.Count;
         Counters.Tokens += round < CommitRounds ? 0u : 1;
+        CountedTokenAt = Scheduler.Now;
         if (_phase == Phase.Gather && round == 0 && ring.Members == _known - _failed
             && ring.Sequence > _node.RingSequence)
         {
