@@ -15,7 +15,7 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
 
     // The configuration map, and its keys in the order in which they are listed.
     private readonly Dictionary<string, CmapValue> _values = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
+    private readonly List<string> _keys = [];
 
     public StatisticsMap Statistics { get; } = new(node, cluster, options);
 
@@ -45,7 +45,7 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
     public void Set(string key, CmapValue? value)
     {
         _ = value is null ? _extra.Remove(key) : _extra.Add(key);
-        Change(key, value ?? ConfigurationMap.Of(node, cluster, options).ValueOf(key));
+        Change(key, value ?? ConfigurationMap.Of(node, cluster, options).GetValueOrDefault(key));
     }
 
     // The value has no type if the key does not exist.
@@ -56,16 +56,20 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
     // key that was returned.
     public IEnumerable<string> List(CmapMap map, string prefix)
     {
-        SortedSet<string> keys = map == CmapMap.Statistics ? new(Statistics.Names, StringComparer.Ordinal) : _keys;
-        for (string? key = FirstFrom(prefix);
-            key?.StartsWith(prefix, StringComparison.Ordinal) == true;
-            key = FirstFrom(key + '\0'))
+        List<string> keys = map == CmapMap.Statistics ? [.. Statistics.Names.Order(StringComparer.Ordinal)] : _keys;
+        int next = PlaceOf(keys, prefix);
+        while (keys.ElementAtOrDefault(next) is { } key && key.StartsWith(prefix, StringComparison.Ordinal))
         {
             yield return key;
+            next = ReferenceEquals(keys.ElementAtOrDefault(next), key) ? next + 1 : PlaceOf(keys, key + '\0');
         }
+    }
 
-        string? FirstFrom(string key) =>
-            string.CompareOrdinal(key, keys.Max) > 0 ? null : keys.GetViewBetween(key, keys.Max).Min;
+    // The index that the key has among the sorted keys, or would have if it were added.
+    private static int PlaceOf(List<string> keys, string key)
+    {
+        int found = keys.BinarySearch(key, StringComparer.Ordinal);
+        return found >= 0 ? found : ~found;
     }
 
     private CmapSession NewSession(SimulatorConnection connection)
@@ -80,8 +84,8 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
 
     private void Update()
     {
-        Dictionary<string, CmapValue> now = ConfigurationMap.Of(node, cluster, options).ToDictionary();
-        foreach (string key in _values.Keys.Union(now.Keys, StringComparer.Ordinal)
+        Dictionary<string, CmapValue> now = ConfigurationMap.Of(node, cluster, options);
+        foreach (string key in _keys.Union(now.Keys, StringComparer.Ordinal)
             .Where(key => !_extra.Contains(key) && _values.GetValueOrDefault(key) != now.GetValueOrDefault(key))
             .Order(StringComparer.Ordinal))
         {
@@ -97,16 +101,18 @@ internal sealed class CmapService(NodeState node, SimulatedCluster cluster, Quor
             return;
         }
 
-        CmapChanges change = CmapChanges.Deleted;
+        _values[key] = value;
+        CmapChanges change = CmapChanges.Modified;
         if (value.Type == CmapValueType.None)
         {
+            change = CmapChanges.Deleted;
             _values.Remove(key);
-            _keys.Remove(key);
+            _keys.RemoveAt(PlaceOf(_keys, key));
         }
-        else
+        else if (old.Type == CmapValueType.None)
         {
-            _values[key] = value;
-            change = _keys.Add(key) ? CmapChanges.Added : CmapChanges.Modified;
+            change = CmapChanges.Added;
+            _keys.Insert(PlaceOf(_keys, key), key);
         }
 
         NotifyTrackers(CmapMap.Configuration, new CmapChangedEvent(0, key, change, value, old));

@@ -44,7 +44,7 @@ internal sealed class StatisticsMap(NodeState node, SimulatedCluster cluster, Qu
     public CmapValue Find(string key) =>
         (key.Split('.') is [_, "knet", ['n', 'o', 'd', 'e', .. string number], ..] && uint.TryParse(number, out uint id)
             ? cluster.Nodes.Where(other => other.Value == id).SelectMany(KeysOfLinks)
-            : OwnKeys).ValueOf(key);
+            : OwnKeys).FirstOrDefault(pair => string.Equals(pair.Key, key, StringComparison.Ordinal)).Value;
 
     // A daemon's first ring has only the daemon itself.
     public void OnStarted()

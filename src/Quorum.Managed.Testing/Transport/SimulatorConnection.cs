@@ -311,11 +311,7 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
             delay = TakeFault(FaultKind.Slow)?.Delay ?? TimeSpan.Zero;
         }
 
-        if (delay > TimeSpan.Zero)
-        {
-            await Task.Delay(delay, server.Stopping).ConfigureAwait(false);
-        }
-
+        await Task.Delay(delay, server.Stopping).ConfigureAwait(false);
         lock (server.Mutex)
         {
             if (_channel is not { } channel)
