@@ -22,7 +22,7 @@ internal sealed record ClusterConfiguration(
     // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
     private const int MostKeys = 65_536;
 
-    // onlyVotes: leaves out the nodes' names and addresses, each of which takes a request.
+    // onlyVotes: leaves out names, addresses and the transport, each of which takes a request.
     public static async ValueTask<ClusterConfiguration> ReadAsync(
         CmapConnection connection, CancellationToken cancellationToken, bool onlyVotes = false)
     {
@@ -50,17 +50,19 @@ internal sealed record ClusterConfiguration(
         }
 
         return new ClusterConfiguration(
-            await TextAsync(connection, "totem.cluster_name", cancellationToken).ConfigureAwait(false),
-            await TextAsync(connection, "totem.transport", cancellationToken).ConfigureAwait(false),
+            onlyVotes ? null : await TextAsync("totem.cluster_name").ConfigureAwait(false),
+            onlyVotes ? null : await TextAsync("totem.transport").ConfigureAwait(false),
             local is { } found && found.TryGetUInt64(out ulong own) && own <= int.MaxValue
                 ? byPosition.GetValueOrDefault((int)own)?.Id
                 : null,
             nodes,
             await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken).ConfigureAwait(false));
 
+        ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
+
         bool IsWanted(string key) => ++keys > MostKeys
             ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
-            : !onlyVotes || (Position(key, out string field) is not null && field is "nodeid" or "quorum_votes");
+            : !onlyVotes || key.AsSpan(key.LastIndexOf('.') + 1) is "nodeid" or "quorum_votes";
     }
 
     public static async ValueTask<ClusterConfiguration> ReadWithSettingsAsync(
@@ -70,17 +72,15 @@ internal sealed record ClusterConfiguration(
         return configuration with
         {
             Settings = await VoteSettings.ReadAsync(connection, cancellationToken).ConfigureAwait(false),
-            IsEncrypted = await IsEncryptedAsync(connection, cancellationToken).ConfigureAwait(false),
+            // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth, which is
+            // off by default.
+            IsEncrypted = await TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
+                ? cipher is not "none"
+                : await TextAsync("totem.secauth").ConfigureAwait(false) is "on",
         };
-    }
 
-    // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth, which is off by
-    // default.
-    private static async ValueTask<bool> IsEncryptedAsync(
-        CmapConnection connection, CancellationToken cancellationToken) =>
-        await TextAsync(connection, "totem.crypto_cipher", cancellationToken).ConfigureAwait(false) is { } cipher
-            ? cipher is not "none"
-            : await TextAsync(connection, "totem.secauth", cancellationToken).ConfigureAwait(false) is "on";
+        ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
+    }
 
     // The N and the field of nodelist.node.N.FIELD. N is a position in the list, not a node id.
     private static int? Position(string key, out string field)
@@ -92,13 +92,6 @@ internal sealed record ClusterConfiguration(
                 ? position
                 : null;
     }
-
-    private static async ValueTask<string?> TextAsync(
-        CmapConnection connection, string key, CancellationToken cancellationToken) =>
-        await connection.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value
-            && value.TryGetText(out string? text)
-            ? text
-            : null;
 }
 
 // A node of corosync.conf's node list.

@@ -35,12 +35,12 @@ internal sealed record ConfiguredVotes(
 
         Dictionary<NodeId, ulong> votes = nodes.ToDictionary(static node => node.Key, static node => node.Value.Votes);
         bool hasDevice = await TextAsync("device.model").ConfigureAwait(false) is not null;
-        ulong device = await NumberAsync("device.votes").ConfigureAwait(false)
+        ulong device = !hasDevice ? 0 : await NumberAsync("device.votes").ConfigureAwait(false)
             ?? votes.Values.Aggregate(0UL, static (sum, one) => sum + one) - 1;
         return new ConfiguredVotes(
             votes,
             hasDevice,
-            hasDevice ? device : 0,
+            device,
             await NumberAsync("auto_tie_breaker").ConfigureAwait(false) == 1
                 ? TieBreakerOf(nodes.Keys, await TextAsync("auto_tie_breaker_node").ConfigureAwait(false))
                 : null,

@@ -73,7 +73,8 @@ internal sealed class CmapReader(CmapConnection connection)
                 continue;
             }
 
-            if (IsSmall(key))
+            // A small answer can hold a number. If the key has another type by now, it is read again like any other.
+            if (key.Type is >= CmapValueType.I8 and <= CmapValueType.F64)
             {
                 CmapGetNumberResponse answer = await connection
                     .RequestAsync<CmapGetNumberRequest, CmapGetNumberResponse>(new(key.Name), mode)
@@ -98,10 +99,6 @@ internal sealed class CmapReader(CmapConnection connection)
             }
         }
     }
-
-    // Whether the value is a number, which a small answer can hold. If the key has another type by the time it is read,
-    // it is read again like any other value.
-    private static bool IsSmall(CmapKey key) => key.Type is >= CmapValueType.I8 and <= CmapValueType.F64;
 
     // Tells the daemon that it can drop the iterator. Not called if the daemon still has to answer the request for the
     // next key, because the caller would have to wait for that answer again.

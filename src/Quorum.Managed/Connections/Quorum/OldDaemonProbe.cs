@@ -19,8 +19,13 @@ internal static class OldDaemonProbe
     public static async ValueTask<bool> HasV1Async(
         IpcConnection quorum, QuorumConnectionOptions options, Deadline deadline, CallMode mode) =>
         options.AssumeModelV1
-        || IsNew(quorum, options, await AskAsync(quorum, WireLimits.ServiceName, options, deadline, mode)
-            .ConfigureAwait(false));
+        || await AskAsync(quorum, WireLimits.ServiceName, options, deadline, mode).ConfigureAwait(false) switch
+        {
+            { IsCorosync2: false } => true,
+            { IsCorosync2: true } when options.FallBackToV0 == true => false,
+            { IsCorosync2: true } => throw QuorumErrors.OldDaemon(quorum.Address),
+            DaemonAge age => throw QuorumErrors.ModelUnknown(quorum.Address, age.Errno, age.Why!, age.Cause),
+        };
 
     // Finds out whether a daemon is a corosync 2.x, given a connection to any of its services.
     public static async ValueTask<DaemonAge> AskAsync(
@@ -69,14 +74,6 @@ internal static class OldDaemonProbe
     }
 
     internal static void Forget() => Known.Clear();
-
-    private static bool IsNew(IpcConnection quorum, QuorumConnectionOptions options, DaemonAge age) => age.IsCorosync2 switch
-    {
-        false => true,
-        true when options.FallBackToV0 == true => false,
-        true => throw QuorumErrors.OldDaemon(quorum.Address),
-        _ => throw QuorumErrors.ModelUnknown(quorum.Address, age.Errno, age.Why!, age.Cause),
-    };
 
     // The address of the daemon's quorum service, given the one at which another of its services was found.
     private static IpcAddress PlaceOf(IpcConnection connection, string service, QuorumEndpoint endpoint)
