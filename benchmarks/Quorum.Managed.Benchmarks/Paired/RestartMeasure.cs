@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 using Quorum.Managed.Benchmarks.Support;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
@@ -32,6 +33,7 @@ internal static class RestartMeasure
                 await AskAsync(children[^some.Length..], "quorate");
             }
 
+            await AskAsync(children, "compiled");
             await cluster.StopAsync(1);
             await AskAsync(children, "disconnected");
             long start = Stopwatch.GetTimestamp();
@@ -54,13 +56,32 @@ internal static class RestartMeasure
         QuorumMonitor[] monitors = [.. Enumerable.Range(0, count).Select(static _ => ManyClients.StartMonitor())];
         while (Console.ReadLine() is { } state)
         {
-            ManyClients.WaitForAll(
-                monitors,
-                now => state == "quorate" ? now.IsQuorate : now.UnknownReason == QuorumUnknownReason.Disconnected);
+            if (state == "compiled")
+            {
+                WaitForCompiler();
+            }
+            else
+            {
+                ManyClients.WaitForAll(
+                    monitors,
+                    now => state == "quorate" ? now.IsQuorate : now.UnknownReason == QuorumUnknownReason.Disconnected);
+            }
+
             Console.WriteLine(state);
         }
 
         Array.ForEach(monitors, static monitor => monitor.Dispose());
+    }
+
+    // For some seconds after its start, the runtime compiles the code of idle monitors again. That is a cost of the
+    // start of the process, and would otherwise count as one of the restart.
+    private static void WaitForCompiler()
+    {
+        for (long before = -1; before != JitInfo.GetCompiledMethodCount();)
+        {
+            before = JitInfo.GetCompiledMethodCount();
+            Thread.Sleep(TimeSpan.FromSeconds(2));
+        }
     }
 
     private static Task AskAsync(List<NodeProcess> children, string state) =>
