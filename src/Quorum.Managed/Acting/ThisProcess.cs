@@ -2,7 +2,7 @@ using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed;
 
-// Ends this process with exit code 1, whatever its threads wait for. Hosting's ProcessEnd decides when.
+// What concerns the process as a whole.
 internal static class ThisProcess
 {
     private const int Failure = 1;
@@ -10,7 +10,10 @@ internal static class ThisProcess
     // For standard error and the handlers of AppDomain.ProcessExit. Both can block.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(0.5);
 
-    // Returns at once.
+    // Held by the monitor that is connecting to corosync.
+    public static SemaphoreSlim TurnToConnect { get; } = new(1);
+
+    // Returns at once, and ends this process with exit code 1 whatever its threads wait for. ProcessEnd decides when.
     public static void End(string why)
     {
         Start(static () =>

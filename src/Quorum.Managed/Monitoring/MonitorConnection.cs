@@ -40,6 +40,7 @@ internal sealed class MonitorConnection : IMonitorConnection
 {
     // On a busy machine it takes this long to connect to cmap and to read a record.
     private static readonly TimeSpan ShortestRead = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(50);
 
     private readonly QuorumConnection _connection;
     private readonly MonitorIdentity _monitor;
@@ -82,8 +83,7 @@ internal sealed class MonitorConnection : IMonitorConnection
                 RequestTimeout = options.MaxStaleness,
                 FallBackToV0 = options.Connection.FallBackToV0 ?? true,
             };
-            QuorumConnection connection =
-                await QuorumConnection.ConnectAsync(limited, cancellationToken).ConfigureAwait(false);
+            QuorumConnection connection = await ConnectInTurnAsync(limited, cancellationToken).ConfigureAwait(false);
             activity?.SetTag("server.address", connection.Address.ToString());
 
             // A cmap service that hangs may use up only a part of the time in which the daemon must answer.
@@ -104,6 +104,18 @@ internal sealed class MonitorConnection : IMonitorConnection
         {
             QuorumTelemetry.Stop(activity);
         }
+    }
+
+    // The monitors of a process connect one after the other. If hundreds connected at once, their readings of cmap
+    // would time out and begin again. A daemon that hangs holds up the next monitor only for LongestTurn.
+    private static async Task<QuorumConnection> ConnectInTurnAsync(
+        QuorumConnectionOptions options, CancellationToken end)
+    {
+        await ThisProcess.TurnToConnect.WaitAsync(end).ConfigureAwait(false);
+        Task<QuorumConnection> connecting = Task.Run(() => QuorumConnection.ConnectAsync(options, end).AsTask(), end);
+        await Task.WhenAny(connecting, Task.Delay(LongestTurn, TimeProvider.System, end)).ConfigureAwait(false);
+        ThisProcess.TurnToConnect.Release();
+        return await connecting.ConfigureAwait(false);
     }
 
     // A monitor reads its events at once, and a process may have many. So the smallest rings do, unless others were

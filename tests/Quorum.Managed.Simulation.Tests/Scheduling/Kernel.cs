@@ -24,6 +24,8 @@ internal static class ExpiryThread
 
 internal static class ThisProcess
 {
+    public static SemaphoreSlim TurnToConnect => Scheduler.Current!.TurnToConnect;
+
     public static void End(string why) => ((UserProcess)Scheduler.Current!).EndByLibrary();
 }
 
