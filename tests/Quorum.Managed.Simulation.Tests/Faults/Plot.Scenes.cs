@@ -18,6 +18,7 @@ internal sealed partial class Plot
             .. Times(2, elects, StuckAsync),
             .. Times(1, elects, ForgettingAsync),
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
+            .. Times(1, Cluster.Nodes.Length == 3 && setup.PacemakerStart is null, MinorityAsync),
             .. Times(9, Timing != setup.Reloaded, ReloadAsync),
             .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
             .. Times(7, isLive, LateStartAsync),
@@ -70,6 +71,19 @@ internal sealed partial class Plot
         await Scheduler.Sleep(stall + awake - Chance.UpTo(_token / 2));
         faults.Apply(Chance.Of(Fault.DaemonStops, Fault.DaemonStops, Fault.CutOff), away, _token * 2);
         await Scheduler.Sleep(_token);
+    }
+
+    // An administrator makes a lone node quorate. Then one node of the majority leaves the other behind, and joins it.
+    private async Task MinorityAsync()
+    {
+        int first = Chance.Below(3);
+        (Node lone, Node behind) = (Cluster.Nodes[first], Cluster.Nodes[(first + 1) % 3]);
+        (TimeSpan alone, TimeSpan quorate) = (Timing.Exclusion + (Glance * 5), Timing.Consensus + (Glance * 15));
+        faults.Apply(Fault.CutOff, lone, alone + quorate + (Glance * 4));
+        await Scheduler.Sleep(alone);
+        faults.Apply(Fault.VotesChanged, lone, default);
+        await Scheduler.Sleep(quorate);
+        faults.Apply(Fault.DaemonStops, behind, _token);
     }
 
     // A node loses its daemon or its network while its program cannot react.
