@@ -60,12 +60,13 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
     }
 
     // A write of an earlier term can be refused late, because of the present term's own token. The present term ends only
-    // if its token is too low as well.
+    // if its token is too low as well. Its own token sets no lower limit, because Pacemaker can give that one again.
     public void Refuse(SharedTerm refused, ulong highestSeen)
     {
+        ulong limit = _last is { } own && own != refused && own.Term.Token == highestSeen ? 0 : highestSeen;
         ulong before;
-        while ((before = Volatile.Read(ref _tokenAbove)) < highestSeen
-            && Interlocked.CompareExchange(ref _tokenAbove, highestSeen, before) != before)
+        while ((before = Volatile.Read(ref _tokenAbove)) < limit
+            && Interlocked.CompareExchange(ref _tokenAbove, limit, before) != before)
         {
             // Another thread was told of a refusal at the same time.
         }

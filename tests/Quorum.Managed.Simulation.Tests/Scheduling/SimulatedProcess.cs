@@ -93,6 +93,9 @@ internal class SimulatedProcess(int number, Machine machine)
         // A timer that has fired only waits for a thread, so a later suspension does not make it longer.
         step.Runner = step.Runner == Runner.Timer ? Runner.Pool : step.Runner;
         Moment free = step.Runner == Runner.Thread ? AwakeSince : WellSince;
+
+        // Another process can stand still for longer, and so keep an interrupted thread of this one from its unlock.
+        free = Locks.Count > 0 ? Moment.Later(free, now + TimeSpan.FromMilliseconds(1)) : free;
         return free > now && !(step.IsLeaseStep && now < _leaseGoesOnUntil) ? free : null;
     }
 

@@ -384,6 +384,26 @@ public sealed class LeaderElectionTests
         Assert.That(_source.TokenAbove, Is.EqualTo(9));
     }
 
+    // After a short loss of quorum, Pacemaker's key still has the token of the second term.
+    [Test]
+    public async Task Late_refusal_because_of_the_present_token_does_not_bar_that_token()
+    {
+        Leadership? first = null;
+        _source.Give(token: 5);
+        await Wait.ForAsync(_election.RunWhileLeaderAsync((term, _) => Task.FromResult(first = term)));
+        _source.Give(token: 10);
+        await Wait.ForAsync(_election.RunWhileLeaderAsync((_, _) =>
+        {
+            first!.TokenRefused(highestSeen: 10);
+            return Task.CompletedTask;
+        }));
+
+        _source.Give(token: 10);
+        await Wait.ForAsync(_election.RunWhileLeaderAsync((_, _) => Task.CompletedTask));
+
+        Assert.That(_source.TokenAbove, Is.LessThan(10));
+    }
+
     [Test]
     public void Cancelled_run_throws_with_the_callers_token()
     {

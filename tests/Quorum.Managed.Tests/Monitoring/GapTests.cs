@@ -117,6 +117,22 @@ public sealed class GapTests
         AskInVain();
     }
 
+    // The next ring is stuck, and the node before this one sends its token again and again.
+    [Test]
+    public void Tokens_of_a_ring_that_is_still_being_formed_end_no_doubt_before_it_is_finished()
+    {
+        MakeQuorate();
+        StandStill();
+        Ask();
+        Ask();
+        Ask();
+        _counters = _counters with { GatherEntered = 10, CommitEntered = 9 };
+        AskInVain();
+
+        _counters = _counters with { OperationalEntered = 8 };
+        Assert.That(AskUntilQuorate(), Is.LessThan(TimeSpan.FromSeconds(1)));
+    }
+
     // The clock was set while the daemon stood still.
     [Test]
     public void A_stall_is_waited_for_whatever_the_wall_clock_did([Values(-3600, -5, 5, 3600)] int seconds)
