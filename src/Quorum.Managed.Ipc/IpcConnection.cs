@@ -173,20 +173,11 @@ public sealed class IpcConnection : IDisposable
         ReadOnlyMemory<byte> request,
         Memory<byte> response,
         TimeSpan timeout,
-        CancellationToken cancellationToken = default) =>
-        ExchangeAsync(
-            request,
-            response,
-            new RequestTerms(Deadline.After(timeout), timeout, Address, cancellationToken));
-
-    // takesBeginning: if the response is longer than the memory, the caller gets its beginning, and the connection
-    // stays usable.
-    internal ValueTask<int> ExchangeAsync(
-        ReadOnlyMemory<byte> request, Memory<byte> response, in RequestTerms terms, bool takesBeginning = false)
+        CancellationToken cancellationToken = default)
     {
-        BytesExchange exchange = BytesExchange.Create(request.Span, response.Length, terms);
+        BytesExchange exchange = BytesExchange.Create(
+            request.Span, response.Length, new(Deadline.After(timeout), timeout, Address, cancellationToken));
         exchange.Destination = response;
-        exchange.TakesBeginning = takesBeginning;
         Requests.Start(exchange);
         return new ValueTask<int>(exchange, exchange.Version);
     }
@@ -286,15 +277,7 @@ public sealed class IpcConnection : IDisposable
     private bool WaitForEvent(TimeSpan timeout, SafeHandle? other)
     {
         _lifetime.ThrowIfEventless();
-        try
-        {
-            return _transport.WaitForEvent(timeout, other);
-        }
-        catch (ObjectDisposedException e) when (_lifetime.IsFatal(e))
-        {
-            // Another call has just closed the connection. TryReadEvent reports the reason.
-            return true;
-        }
+        return _transport.WaitForEvent(timeout, other);
     }
 }
 

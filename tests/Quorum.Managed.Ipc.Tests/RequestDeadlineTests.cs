@@ -45,8 +45,13 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
         TimeSpan limit = TimeSpan.FromSeconds(7);
         // The default deadline is past.
         BytesExchange late = BytesExchange.Create(Ask, 64, new RequestTerms(default, limit, Connection.Address));
+        if (async)
+        {
+            Connection.Requests.Start(late);
+        }
+
         Task asking = async
-            ? Connection.ExchangeAsync(Ask, new byte[64], late.Terms).AsTask()
+            ? new ValueTask(late, late.Version).AsTask()
             : OwnThread.Run(() => Connection.Requests.Run(late));
         IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));

@@ -1,4 +1,3 @@
-using System.Threading.Tasks.Sources;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
@@ -136,7 +135,7 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
         Action? throwIfForbidden = null,
         CancellationToken cancellationToken = default)
     {
-        AwaitedBatch batch = new();
+        Batch batch = new();
         requests.CopyTo(batch.Prepare(requests.Length));
         batch.SetRequests(
             requests.Length,
@@ -150,10 +149,5 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
 
         Connection.Requests.Start(batch);
         return new ValueTask(batch, batch.Version).AsTask();
-    }
-
-    private sealed class AwaitedBatch : Batch, IValueTaskSource
-    {
-        public void GetResult(short token) => ThrowIfFailed(token);
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Sockets;
 
 namespace Quorum.Managed.Cli;
 
@@ -106,7 +105,6 @@ internal sealed class MonitorArguments
             ProbeInterval = quarter < LongestProbeInterval ? quarter : LongestProbeInterval,
             RecoverySettleTime = result.GetValue(_recovery) ?? options.RecoverySettleTime,
         };
-        StartSockets();
         try
         {
             return new QuorumMonitor(options);
@@ -130,13 +128,5 @@ internal sealed class MonitorArguments
         {
             throw new UsageException("--leader: " + e.Message);
         }
-    }
-
-    // .NET starts its thread for asynchronous sockets at their first use. If that fails, it never tries again, and the
-    // monitor would try in vain for as long as the process lives. Here the command ends, and can be started again.
-    private static void StartSockets()
-    {
-        using Socket silent = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        _ = silent.ReceiveAsync(new ArraySegment<byte>(new byte[1]));
     }
 }

@@ -13,16 +13,15 @@ internal sealed class SetupSocket : IDisposable
     private const int SolSocket = 1;
     private const int SoPassCred = 16;
     private const int SoPeerCred = 17;
-
-    private readonly UnixSocket _socket;
+    private static readonly byte[] Doorbells = new byte[IpcTransport.MostAtOnce];
 
     private SetupSocket(UnixSocket socket)
     {
-        _socket = socket;
+        Handle = socket;
         Peer = socket.GetOption<PeerCredentials>(SoPeerCred);
     }
 
-    public SafeHandle Handle => _socket;
+    public UnixSocket Handle { get; }
 
     public PeerCredentials Peer { get; }
 
@@ -64,7 +63,7 @@ internal sealed class SetupSocket : IDisposable
 
     // The address that the listener bound, which may differ from the address that was connected to. Null if the
     // listener has none.
-    public IpcAddress? BoundAddress() => _socket.PeerAddress();
+    public IpcAddress? BoundAddress() => Handle.PeerAddress();
 
     // The daemon gives the connection's files to the uid that comes with this request. In a set-uid program that must
     // be the effective uid. Otherwise the user who started the program could write the daemon's answers.
@@ -101,8 +100,7 @@ internal sealed class SetupSocket : IDisposable
     }
 
     // Sends the bytes in one piece: the daemon sees all of them or none. Returns false when it has gone away.
-    public bool TrySendDoorbells(ReadOnlySpan<byte> doorbells) =>
-        SocketCalls.Send(Handle, doorbells) == doorbells.Length;
+    public bool TrySendDoorbells(int count) => SocketCalls.Send(Handle, Doorbells.AsSpan(0, count)) == count;
 
     // Takes doorbells, or peeks at them, up to the length of the buffer. Returns their number, 0 if there are none now,
     // or -1 at the end of the stream.
@@ -119,22 +117,5 @@ internal sealed class SetupSocket : IDisposable
     // Sends zero bytes. That fails with EPIPE once the peer has closed, even if there are still unread doorbells.
     public bool IsPeerConnected() => SocketCalls.Send(Handle, []) is 0 or -Errno.EAGAIN;
 
-    // Completes when there is something to read, or the stream has ended. Reads nothing.
-    public async ValueTask WaitReadableAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            _ = await _socket.ForAwaiting().ReceiveAsync(Memory<byte>.Empty, SocketFlags.None, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The connection is broken or was closed. The next call on it reports which.
-        }
-    }
-
-    // Wakes all waits, and shows the daemon that the connection has ended. The descriptor stays open.
-    public void Shutdown() => _socket.Shutdown();
-
-    public void Dispose() => _socket.Dispose();
+    public void Dispose() => Handle.Dispose();
 }

@@ -91,7 +91,10 @@ internal static unsafe partial class Libc
     public static partial int EpollCreate1(int flags);
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
-    public static partial int EpollCtl(SafeHandle epoll, int operation, SafeHandle watched, uint* registration);
+    public static partial int EpollCtl(SafeHandle epoll, int operation, int watched, int* registration);
+
+    [LibraryImport("libc", EntryPoint = "epoll_wait")]
+    public static partial int EpollWait(SafeHandle epoll, int* events, int count, int milliseconds);
 
     // The call reads the clock without a system call, so it is too short to need the transition that the runtime makes
     // for native calls.

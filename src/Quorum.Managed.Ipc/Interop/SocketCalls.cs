@@ -16,8 +16,9 @@ internal static unsafe class SocketCalls
     private const int DuplicateCloseOnExec = 1030; // F_DUPFD_CLOEXEC
     private const int EpollCloseOnExec = 0x80000;
     private const int EpollControlAdd = 1;
-    private const uint EpollIn = 1;
-    private const uint EpollPeerClosed = 0x2000;
+    private const int EpollControlRemove = 2;
+    private const int EpollIn = 1;
+    private const int EpollPeerClosed = 0x2000;
 
     // How long to wait if this process has no descriptor left to watch everything with. The caller then checks again
     // after this time.
@@ -90,14 +91,17 @@ internal static unsafe class SocketCalls
     public static SafeFileHandle Duplicate(SafeHandle original) =>
         Take(Libc.Fcntl(original, DuplicateCloseOnExec, 0));
 
-    // Creates a descriptor that polls readable while one of the two does, or while the peer of one of them has closed.
-    public static SafeFileHandle CreateEpoll(SafeHandle first, SafeHandle second)
+    // Creates a descriptor that polls readable while one of its sockets does, or while the peer of one has closed.
+    public static SafeFileHandle CreateEpoll(params ReadOnlySpan<SafeHandle> sockets)
     {
         SafeFileHandle epoll = Take(Libc.EpollCreate1(EpollCloseOnExec));
         try
         {
-            Add(epoll, first);
-            Add(epoll, second);
+            foreach (SafeHandle socket in sockets)
+            {
+                AddToEpoll(epoll, (int)socket.DangerousGetHandle());
+            }
+
             return epoll;
         }
         catch
@@ -107,15 +111,25 @@ internal static unsafe class SocketCalls
         }
     }
 
-    private static void Add(SafeHandle epoll, SafeHandle watched)
+    public static void AddToEpoll(SafeHandle epoll, int socket)
     {
-        // struct epoll_event: 32 bits of events, then data that is not used here. The struct is packed on x86-64 only.
-        // Both layouts begin with the events and fit in 16 bytes.
-        uint* registration = stackalloc uint[4] { EpollIn | EpollPeerClosed, 0, 0, 0 };
-        if (Libc.EpollCtl(epoll, EpollControlAdd, watched, registration) < 0)
+        // struct epoll_event: 32 bits of events, then 64 bits of data. The struct is packed on x86 only. In both
+        // layouts the third word belongs to the data, so the socket's number goes there.
+        int* registration = stackalloc int[4] { EpollIn | EpollPeerClosed, 0, socket, 0 };
+        if (Libc.EpollCtl(epoll, EpollControlAdd, socket, registration) < 0)
         {
             throw IpcErrors.CannotPoll(Marshal.GetLastPInvokeError());
         }
+    }
+
+    public static void RemoveFromEpoll(SafeHandle epoll, int socket) =>
+        _ = Libc.EpollCtl(epoll, EpollControlRemove, socket, null);
+
+    // The number of a socket that is ready now, or -1 if none is.
+    public static int NextReady(SafeHandle epoll)
+    {
+        int* ready = stackalloc int[4];
+        return Libc.EpollWait(epoll, ready, 1, 0) == 1 ? ready[2] : -1;
     }
 
     private static int Receive(SafeHandle socket, Span<byte> destination, int flags)

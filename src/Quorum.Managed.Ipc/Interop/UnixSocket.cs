@@ -5,7 +5,7 @@ using System.Text;
 namespace Quorum.Managed.Ipc.Interop;
 
 // A Unix socket that never blocks. It is written by hand because the first Socket of a process starts a thread and an
-// epoll descriptor, which a caller that blocks has no use for. Only the first awaited call makes a Socket.
+// epoll descriptor, which a caller that blocks has no use for.
 //
 // A call that fails throws SocketException. The caller must keep the descriptor open during each call.
 internal sealed unsafe class UnixSocket : SafeHandle
@@ -21,8 +21,7 @@ internal sealed unsafe class UnixSocket : SafeHandle
     private const int NameOffset = 2;
     private const int AddressBytes = NameOffset + 108;
 
-    private readonly Lock _awaiting = new();
-    private Socket? _awaitable;
+    private bool _wasAwaited;
     private string? _file;
 
     private UnixSocket(int type)
@@ -34,14 +33,21 @@ internal sealed unsafe class UnixSocket : SafeHandle
 
     public static UnixSocket CreateDatagram() => new(Datagram);
 
-    // The same socket for awaited calls. Dispose ends them. Throws ObjectDisposedException after Dispose.
-    public Socket ForAwaiting()
+    // Completes when this socket or the other one has something to read, has ended or is disposed. Reads nothing, and
+    // may complete early. It keeps the descriptors open for as long as it needs them.
+    public Task WaitReadableAsync(UnixSocket? other, CancellationToken token)
     {
-        using HandleScope scope = new(this);
-        lock (_awaiting)
+        other ??= this;
+        Task readable;
+        using (HandleScope own = new(this), others = new(other))
         {
-            return _awaitable ??= new Socket(new SafeSocketHandle(handle, ownsHandle: true));
+            _wasAwaited = other._wasAwaited = true;
+            readable = SocketCalls.Poll(default, this, other) > 0
+                ? Task.CompletedTask
+                : SocketWatcher.WhenReadable((int)handle, (int)other.handle);
         }
+
+        return token.IsCancellationRequested ? Task.FromCanceled(token) : readable.WaitAsync(token);
     }
 
     public void Connect(IpcAddress address)
@@ -93,7 +99,7 @@ internal sealed unsafe class UnixSocket : SafeHandle
     public void SetOption(int option, int value) =>
         Check(Libc.Setsockopt(this, SolSocket, option, &value, sizeof(int)));
 
-    // Ends both directions. It does not matter if the peer has closed its side already.
+    // Ends both directions, which wakes all waits. It does not matter if the peer has closed its side already.
     public void Shutdown() => _ = Libc.Shutdown(this, 2);
 
     protected override bool ReleaseHandle()
@@ -103,14 +109,13 @@ internal sealed unsafe class UnixSocket : SafeHandle
             _ = Libc.Unlink(_file);
         }
 
-        if (_awaitable is null)
+        // A caller that blocks must not need the watcher's lock: after fork(2), no thread would release it.
+        if (_wasAwaited)
         {
-            return Libc.Close((int)handle) == 0;
+            SocketWatcher.End((int)handle);
         }
 
-        // The Socket has taken over the descriptor.
-        _awaitable.Dispose();
-        return true;
+        return Libc.Close((int)handle) == 0;
     }
 
     // The exception reads the error number of this thread's last call.

@@ -9,9 +9,6 @@ internal sealed class BytesExchange : Exchange, IValueTaskSource<int>
     // caller that has given up may already use the memory for something else.
     public Memory<byte> Destination { get; set; }
 
-    // If an answer is longer than the caller's memory: whether its beginning is enough for the caller.
-    public bool TakesBeginning { get; set; }
-
     public static BytesExchange Create(ReadOnlySpan<byte> request, int longestAnswer, in RequestTerms terms)
     {
         BytesExchange exchange = RequestPool<BytesExchange>.Get();
@@ -20,12 +17,12 @@ internal sealed class BytesExchange : Exchange, IValueTaskSource<int>
         return exchange;
     }
 
-    public int GetResult(short token)
+    int IValueTaskSource<int>.GetResult(short token)
     {
         ThrowIfPending(token);
         try
         {
-            ThrowIfFailed(token);
+            GetResult(token);
             Answer.CopyTo(Destination);
             return Answer.Length;
         }
@@ -38,11 +35,9 @@ internal sealed class BytesExchange : Exchange, IValueTaskSource<int>
     public override bool TryReset()
     {
         Destination = default;
-        TakesBeginning = false;
         return base.TryReset();
     }
 
-    protected override int Shorten(Span<byte> room, int length) => TakesBeginning
-        ? base.Shorten(room, length)
-        : throw IpcErrors.TooLong(IpcStage.Request, length, room.Length);
+    protected override int Shorten(Span<byte> room, int length) =>
+        throw IpcErrors.TooLong(IpcStage.Request, length, room.Length);
 }

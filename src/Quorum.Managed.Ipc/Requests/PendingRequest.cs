@@ -24,7 +24,7 @@ internal readonly record struct RequestTerms(
 // A request that a caller has made: an Exchange, or a Batch of requests without an answer. RequestChannel works on it
 // step by step. The object comes from a RequestPool, and returns there when the caller has the result, so that a call
 // allocates nothing.
-internal abstract class PendingRequest : IResettable
+internal abstract class PendingRequest : IResettable, IValueTaskSource
 {
     // Most messages are short and fit into this object's own buffer. A longer message borrows a buffer and returns it,
     // so that the pool does not keep the memory of the longest messages that there ever were.
@@ -58,6 +58,9 @@ internal abstract class PendingRequest : IResettable
     public void End() => _source.SetResult(true);
 
     public void End(Exception e) => _source.SetException(e);
+
+    // For an awaiting caller: throws the exception with which the request failed, if it did.
+    public virtual void GetResult(short token) => _ = _source.GetResult(token);
 
     public ValueTaskSourceStatus GetStatus(short token) => _source.GetStatus(token);
 
@@ -96,9 +99,6 @@ internal abstract class PendingRequest : IResettable
     // lost.
     protected Memory<byte> Reserve(int length) =>
         length <= OwnRoom ? _own : _borrowed = ArrayPool<byte>.Shared.Rent(length);
-
-    // For an awaiting caller: throws the exception with which the request failed, if it did.
-    protected void ThrowIfFailed(short token) => _ = _source.GetResult(token);
 
     // Call this first when the result is taken. Otherwise, if a caller took the result too early, the request would
     // return to the pool and be given to another caller while the answer is still being written to it.

@@ -36,7 +36,7 @@ internal abstract class DaemonTransport(ConnectionResources resources) : IpcTran
             try
             {
                 using HandleScope scope = new(Resources);
-                Setup.Shutdown();
+                Setup.Handle.Shutdown();
             }
             catch (ObjectDisposedException)
             {

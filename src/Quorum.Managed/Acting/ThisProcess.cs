@@ -13,6 +13,8 @@ internal static class ThisProcess
     // Held by the monitor that is connecting to corosync.
     public static SemaphoreSlim TurnToConnect { get; } = new(1);
 
+    public static Beats Beats { get; } = new(new MonitorClock());
+
     // Returns at once, and ends this process with exit code 1 whatever its threads wait for. ProcessEnd decides when.
     public static void End(string why)
     {

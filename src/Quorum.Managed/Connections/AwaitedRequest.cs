@@ -25,12 +25,12 @@ internal sealed class AwaitedRequest<TRequest, TResponse, TResult> : Exchange, I
         return new ValueTask<TResult>(own, own.Version);
     }
 
-    public TResult GetResult(short token)
+    TResult IValueTaskSource<TResult>.GetResult(short token)
     {
         ThrowIfPending(token);
         try
         {
-            ThrowIfFailed(token);
+            GetResult(token);
             return _select!(CorosyncConnection.Accept<TRequest, TResponse>(
                 _ipc!.Read<TRequest, TResponse>(Answer.Span)));
         }

@@ -146,8 +146,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         {
             while (true)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                int length = TryReadEvent(buffer);
+                int length = TryReadEvent(buffer, cancellationToken);
                 if (length >= 0)
                 {
                     ReadOnlySpan<byte> message = buffer.AsSpan(0, length);
@@ -288,35 +287,22 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         Func<int, ReadOnlySpan<byte>, T?> read, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : class
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(_largestEvent);
-        try
+        while (true)
         {
-            while (true)
+            if (TakeEvent(read, cancellationToken) is { } notification)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                int length = TryReadEvent(buffer);
-                if (length >= 0)
-                {
-                    if (read(IdOf(buffer.AsSpan(0, length)), buffer.AsSpan(0, length)) is { } notification)
-                    {
-                        yield return notification;
-                    }
-                }
-                else
-                {
-                    await WaitForEventAsync(cancellationToken).ConfigureAwait(false);
-                }
+                yield return notification;
             }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
+            else
+            {
+                await WaitForEventAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 
     // Returns the next event as an object, and skips events for which read returns null. Returns null if no event is
     // waiting to be read.
-    private protected T? TakeEvent<T>(Func<int, ReadOnlySpan<byte>, T?> read)
+    private protected T? TakeEvent<T>(Func<int, ReadOnlySpan<byte>, T?> read, CancellationToken cancellationToken)
         where T : class
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(_largestEvent);
@@ -324,7 +310,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         {
             T? notification = null;
             int length;
-            while (notification is null && (length = TryReadEvent(buffer)) >= 0)
+            while (notification is null && (length = TryReadEvent(buffer, cancellationToken)) >= 0)
             {
                 notification = read(IdOf(buffer.AsSpan(0, length)), buffer.AsSpan(0, length));
             }
@@ -366,8 +352,9 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         }
     }
 
-    private int TryReadEvent(byte[] buffer)
+    private int TryReadEvent(byte[] buffer, CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         ThrowIfDisposed();
         try
         {

@@ -41,17 +41,18 @@ internal static class Exchanges
             return ipc.Exchange<TRequest, TResponse>(request, deadline, timeout);
         }
 
-        byte[] message = new byte[TRequest.Size];
-        byte[] answer = new byte[TResponse.MaxSize];
-        int written = request.WriteTo(message);
-        int length = await ipc
-            .ExchangeAsync(
-                message.AsMemory(0, written),
-                answer,
-                new RequestTerms(deadline, timeout, ipc.Address, mode.Token),
-                takesBeginning: true)
-            .ConfigureAwait(false);
-        return ipc.Read<TRequest, TResponse>(answer.AsSpan(0, length));
+        Exchange exchange = RequestPool<Exchange>.Get();
+        exchange.Write<TRequest, TResponse>(request, new RequestTerms(deadline, timeout, ipc.Address, mode.Token));
+        ipc.Requests.Start(exchange);
+        try
+        {
+            await new ValueTask(exchange, exchange.Version).ConfigureAwait(false);
+            return ipc.Read<TRequest, TResponse>(exchange.Answer.Span);
+        }
+        finally
+        {
+            RequestPool<Exchange>.Return(exchange);
+        }
     }
 
     public static void Write<TRequest, TResponse>(this Exchange exchange, TRequest request, in RequestTerms terms)

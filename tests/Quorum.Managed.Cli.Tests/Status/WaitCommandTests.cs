@@ -47,10 +47,11 @@ public sealed class WaitCommandTests
         Assert.That(run.Out, Does.Contain("\"error\":\"not quorate after 300 ms"));
     }
 
-    // .NET tries only once in a process to start its thread for asynchronous sockets.
+    // A process that cannot watch its sockets must not try in vain for as long as it lives.
     [Test]
-    public async Task Wait_that_can_never_connect_ends()
+    public async Task Wait_without_epoll_sees_quorum()
     {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
         string filter = Path.Combine(Path.GetTempPath(), "quorum-seccomp-" + Guid.NewGuid().ToString("N"));
         Requirement.Check(
             NativeProgram.Compile(["gcc"], "seccomp.c", filter, out string? whyNot) is null ? whyNot : null,
@@ -58,9 +59,9 @@ public sealed class WaitCommandTests
             Assert.Fail);
         string epollCreate = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? "291" : "20";
         CommandResult end = await CommandProcess.EndAsync(CommandProcess.StartUnder(
-            ["env", "SECCOMP_ALSO=" + epollCreate, filter], "wait", "--endpoint", CommandRun.NoSuchEndpoint));
+            ["env", "SECCOMP_ALSO=" + epollCreate, filter], "wait", "--endpoint", simulator.Endpoint));
         File.Delete(filter);
-        Assert.That(end.ExitCode, Is.EqualTo(ExitCodes.Unknown), end.ToString());
+        Assert.That(end.ExitCode, Is.EqualTo(ExitCodes.Done), end.ToString());
     }
 
     [Test]

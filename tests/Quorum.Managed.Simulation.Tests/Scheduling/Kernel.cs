@@ -26,6 +26,8 @@ internal static class ThisProcess
 {
     public static SemaphoreSlim TurnToConnect => Scheduler.Current!.TurnToConnect;
 
+    public static Beats Beats => Scheduler.Current!.Beats;
+
     public static void End(string why) => ((UserProcess)Scheduler.Current!).EndByLibrary();
 }
 

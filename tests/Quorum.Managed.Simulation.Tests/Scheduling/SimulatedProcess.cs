@@ -17,6 +17,8 @@ internal class SimulatedProcess(int number, Machine machine)
 
     public Machine Machine => machine;
 
+    public Beats Beats { get; } = new(TimeProvider.System);
+
     public bool IsDead { get; protected set; }
 
     // Until the next interruption: Scheduler.Point.

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed.Ipc.Sockets;
@@ -11,16 +9,13 @@ internal sealed class DatagramSocket : IDisposable
     private const int SoReceiveBuffer = 8;
     private const int Reserved = 32;        // of the send buffer, by the kernel
 
-    private readonly UnixSocket _socket;
-    private readonly byte[] _peeked = new byte[1];
-
     private DatagramSocket(UnixSocket socket)
     {
         LargestMessage = socket.GetOption<int>(SoSendBuffer) - Reserved;
-        _socket = socket;
+        Handle = socket;
     }
 
-    public SafeHandle Handle => _socket;
+    public UnixSocket Handle { get; }
 
     // In bytes. The kernel limits the send buffer to net.core.wmem_max, whatever size was requested.
     public int LargestMessage { get; }
@@ -28,23 +23,21 @@ internal sealed class DatagramSocket : IDisposable
     // If the socket's own address is a path, its file is removed with the socket.
     public static DatagramSocket Open(IpcAddress own, IpcAddress daemon, int maxMessageSize)
     {
-        UnixSocket? socket = null;
+        UnixSocket socket = UnixSocket.CreateDatagram();
         try
         {
-            socket = UnixSocket.CreateDatagram();
             // Connect before binding. Then only the daemon can send to the bound name. An unconnected socket would also
             // have a short queue, of only eleven datagrams.
             socket.Connect(daemon);
             socket.Bind(own);
             socket.SetOption(SoSendBuffer, Math.Max(socket.GetOption<int>(SoSendBuffer), maxMessageSize));
             socket.SetOption(SoReceiveBuffer, Math.Max(socket.GetOption<int>(SoReceiveBuffer), maxMessageSize));
-            DatagramSocket opened = new(socket);
-            socket = null;
-            return opened;
+            return new(socket);
         }
-        finally
+        catch
         {
-            socket?.Dispose();
+            socket.Dispose();
+            throw;
         }
     }
 
@@ -73,21 +66,5 @@ internal sealed class DatagramSocket : IDisposable
         };
     }
 
-    // Completes when there is a datagram, and leaves it there. The kernel does not end this wait when the peer goes
-    // away, or when the socket is shut down.
-    public async ValueTask WaitReadableAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            // Peeks at one byte: a receive into an empty buffer would discard the datagram.
-            _ = await _socket.ForAwaiting().ReceiveAsync(_peeked, SocketFlags.Peek, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (SocketException)
-        {
-            // The next receive reports the error.
-        }
-    }
-
-    public void Dispose() => _socket.Dispose();
+    public void Dispose() => Handle.Dispose();
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Quorum.Managed.Ipc.Interop;
@@ -10,18 +9,12 @@ namespace Quorum.Managed.Ipc.Sockets;
 // daemon has gone away. protocol-docs/socket-transport.md.
 //
 // Invariants:
-//  1. A descriptor or the control file is used only inside a handle scope. Pending asynchronous receives go through the
-//     Socket, which guards its descriptor.
+//  1. A descriptor or the control file is used only inside a handle scope. An awaited wait has its own.
 // 2. A counter changes right after its datagram was sent or received. Nothing between the two can throw.
 // 3. A datagram socket does not show that its peer has gone, so every wait also watches the setup socket. Messages that
 // arrived before the end are read before the end is reported.
-[SuppressMessage(
-    "Design",
-    "CA1001",
-    Justification = "Waits may use the token after Close. Without a timer or a wait handle it owns nothing.")]
 internal sealed class SocketTransport : DaemonTransport, IResponseSource
 {
-    private const int NothingReady = 0;
     private const int SetupReady = 2;
 
     private readonly unsafe byte* _control;
@@ -30,8 +23,6 @@ internal sealed class SocketTransport : DaemonTransport, IResponseSource
     private readonly DatagramSocket _requests;
     private readonly DatagramSocket _events;
     private readonly ResponseSpinner _spinner;
-    private readonly CancellationTokenSource _ended = new();
-    private int _watchingSetup;
 
     // Opens what the daemon made.
     public unsafe SocketTransport(
@@ -116,7 +107,8 @@ internal sealed class SocketTransport : DaemonTransport, IResponseSource
         using HandleScope scope = new(Resources);
         Deadline deadline = Deadline.After(time);
         // Input on the setup socket has no meaning on this transport. Discard it, or it would end every wait at once.
-        while (Wait(_requests, deadline) == SetupReady && Setup.DiscardInput() && !deadline.IsPast)
+        while (SocketCalls.Poll(deadline, _requests.Handle, Setup.Handle) == SetupReady
+            && Setup.DiscardInput() && !deadline.IsPast)
         {
         }
     }
@@ -143,30 +135,11 @@ internal sealed class SocketTransport : DaemonTransport, IResponseSource
     public override bool WaitForEvent(TimeSpan time, SafeHandle? other)
     {
         using HandleScope scope = new(Resources);
-        return Wait(_events, Deadline.After(time), other) != NothingReady;
+        return SocketCalls.Poll(Deadline.After(time), _events.Handle, Setup.Handle, other) > 0;
     }
 
-    public override async ValueTask WaitForEventAsync(CancellationToken cancellationToken)
-    {
-        if (Interlocked.Exchange(ref _watchingSetup, 1) == 0)
-        {
-            _ = Detached.Run(WatchSetupAsync);
-        }
-
-        using CancellationTokenSource? both = cancellationToken.CanBeCanceled
-            ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _ended.Token)
-            : null;
-        try
-        {
-            await _events.WaitReadableAsync(both?.Token ?? _ended.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // The exception has the linked token. If the caller's own token was cancelled, throw with that token.
-            // Otherwise the connection has ended, which the next receive reports.
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-    }
+    public override ValueTask WaitForEventAsync(CancellationToken cancellationToken) =>
+        new(Setup.Handle.WaitReadableAsync(_events.Handle, cancellationToken));
 
     // An epoll descriptor for the event socket and the setup socket.
     protected override SafeFileHandle CreatePollHandle() => SocketCalls.CreateEpoll(_events.Handle, Setup.Handle);
@@ -182,39 +155,6 @@ internal sealed class SocketTransport : DaemonTransport, IResponseSource
         }
 
         return length;
-    }
-
-    // Blocks until the datagram socket, the setup socket or the other handle is readable, and returns which.
-    // NothingReady: the time passed first.
-    private int Wait(DatagramSocket socket, Deadline deadline, SafeHandle? other = null) =>
-        SocketCalls.Poll(deadline, socket.Handle, Setup.Handle, other);
-
-    // Waits for the end of the setup socket, and then ends the asynchronous waits on the event socket. The first of
-    // these waits starts this task. It ends with the connection at the latest.
-    private async Task WatchSetupAsync()
-    {
-        try
-        {
-            do
-            {
-                await Setup.WaitReadableAsync(CancellationToken.None).ConfigureAwait(false);
-            }
-            while (!HasEnded());
-        }
-        catch (ObjectDisposedException)
-        {
-            // The connection was closed.
-        }
-        finally
-        {
-            await _ended.CancelAsync().ConfigureAwait(false);
-        }
-    }
-
-    private bool HasEnded()
-    {
-        using HandleScope scope = new(Resources);
-        return !Setup.DiscardInput();
     }
 }
 

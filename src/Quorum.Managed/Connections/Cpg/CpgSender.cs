@@ -1,4 +1,3 @@
-using System.Threading.Tasks.Sources;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
@@ -108,14 +107,14 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
     }
 
     // The batch is also the task that the caller awaits.
-    private sealed class MessageBatch : Batch, IValueTaskSource
+    private sealed class MessageBatch : Batch
     {
-        public void GetResult(short token)
+        public override void GetResult(short token)
         {
             ThrowIfPending(token);
             try
             {
-                ThrowIfFailed(token);
+                base.GetResult(token);
             }
             catch (IpcException e)
             {
