@@ -133,6 +133,20 @@ public sealed class GapTests
         Assert.That(AskUntilQuorate(), Is.LessThan(TimeSpan.FromSeconds(1)));
     }
 
+    // After the statistics were cleared, the new ring has the same number in them as the old one.
+    [Test]
+    public void A_ring_that_is_reported_ends_the_doubt_although_the_counters_look_as_if_one_were_being_formed()
+    {
+        MakeQuorate();
+        StandStill();
+        Ask();
+        Ask();
+        Ask();
+        _counters = _counters with { GatherEntered = 10 };
+        Tell(new RingId(new NodeId(1), 101));
+        Assert.That(AskUntilQuorate(), Is.LessThan(TimeSpan.FromSeconds(2)));
+    }
+
     // The clock was set while the daemon stood still.
     [Test]
     public void A_stall_is_waited_for_whatever_the_wall_clock_did([Values(-3600, -5, 5, 3600)] int seconds)
