@@ -14,7 +14,7 @@ internal static class Lane
     /// <summary>In the quick run, although its project or its base class is <see cref="Slow"/>.</summary>
     public const string Quick = nameof(Quick);
 
-    /// <summary>Only <c>tests/run.sh --all</c> runs it.</summary>
+    /// <summary>Only <c>tests/run.sh --all</c> runs it: in the lane that it names, or else in the lane Rare.</summary>
     public const string Rare = nameof(Rare);
 
     // Parts of Interop.Tests that run side by side, each in a process of its own.

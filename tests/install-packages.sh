@@ -14,6 +14,10 @@ all) level=3 ;;
 *) echo "install-packages: give one of quick, full, ci and all" >&2; exit 2 ;;
 esac
 
+# .ci/run and tests/run.sh both call this script. The second one waits here, and then finds nothing missing.
+exec 9<"$0"
+flock 9
+
 packages=()
 need() { # PROGRAM|FILE PACKAGE..
     [[ $1 == /* && -e $1 ]] || command -v "$1" >/dev/null || packages+=("${@:2}")
@@ -64,7 +68,7 @@ fi
 # by itself (DPkg::Lock::Timeout), but then it does not say who holds them.
 apt() { # ARGUMENT OF apt-get..
     local errors said='' holder end=$((SECONDS + 1800))
-    until errors=$(LC_ALL=C apt-get -qq "$@" 2>&1 >/dev/null); do
+    until errors=$(LC_ALL=C apt-get -qq "$@" 2>&1 >/dev/null 9<&-); do
         holder=$(grep -m 1 -E 'Could not get lock|Unable to (lock|acquire)' <<<"$errors")
         if [[ -z $holder ]] || ((SECONDS > end)); then
             echo "$errors" >&2

@@ -3,7 +3,7 @@
 declare mode order
 
 # Tests on clusters mostly wait.
-readonly AT_ONCE=10
+readonly AT_ONCE=14
 # Most processes end before it would pay to compile their methods a second time. Measured: a seventh less processor
 # time.
 export DOTNET_TieredPGO=0
@@ -30,15 +30,22 @@ mkdir -p artifacts/tests
 
 # ---------------------------------------------------------------- building
 
+# Builds the solution. Meanwhile apt installs what is missing, and then the static binary is compiled if the order has it.
 build() { # SOLUTION
     # The analyzers take more than half of the compiler's time.
     local analyzers=false
     [[ $mode != ci && $mode != all ]] || analyzers=true
     # The compiler collects its garbage less often with these settings, and keeps them for the builds of the tests.
     # .ci/run sets QUORUM_RESTORED.
-    DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000 \
-        dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} ||
-        { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+    (
+        export DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000
+        trap wait EXIT
+        {
+            tests/install-packages.sh "$mode"
+            [[ " ${order[*]} " != *' make_command '* ]] || make_command
+        } &
+        dotnet build "$1" -c Release -v quiet -nologo -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore}
+    ) || { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
     export DOTNET_TC_CallCountingDelayMs=3000
 }
 
@@ -47,8 +54,10 @@ build() { # SOLUTION
 # the binary itself are ignored with the reason.
 make_command() {
     command -v clang >/dev/null && command -v ld.lld >/dev/null || return 0
-    # The build of the solution has run the analyzers.
-    if RunAnalyzers=false deploy/build.sh artifacts/static >artifacts/tests/static.log 2>&1; then
+    # The build of the solution runs the analyzers.
+    if [[ -e $results/static ]] || RunAnalyzers=false deploy/build.sh artifacts/static >artifacts/tests/static.log 2>&1
+    then
+        touch "$results/static"
         export QUORUM_TEST_STATIC=built QUORUM_TEST_COMMAND=$PWD/artifacts/static/quorum
     fi
 }
@@ -111,6 +120,11 @@ filter_of() { # LANE
     local settings=${1#"$tests"}
     if [[ $tests == */* ]]; then
         conditions+=("Category=${tests#*/}")
+        # A rare test that names another lane runs there.
+        [[ $tests != */Rare ]] || for other in "${order[@]}"; do
+            [[ $other == "$tests" || ! $other =~ ^"${tests%/*}"/([^@]+)$ ]] ||
+                conditions+=("Category!=${BASH_REMATCH[1]}")
+        done
     else
         for other in "${order[@]}"; do
             [[ ! $other =~ ^"$tests"/([^@]+)"$settings"$ ]] || conditions+=("Category!=${BASH_REMATCH[1]}")

@@ -44,14 +44,13 @@ elif (($#)); then
     order=()
     add_other_projects $solution
 else
-    # The programs are compiled beside lanes that mostly wait. Then the long lanes begin, and short ones fill the end.
-    order=(Interop/{Leases,Leaders,Votes} make_command Interop/{Patient,Forecasts})
-    [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker)
-    order+=(
-        Interop/Scenarios Architecture make_gateway
-        Interop/StaticBinary Cli Interop Architecture/NativeAot Interop/{Gateways,Libquorum,Commands} Testing
-        Architecture/Site {Cli,Gateway}/Dotnet@dotnet Ipc Gateway
+    # The longest lanes begin. They keep the processors busy while the gateway is compiled, and short ones fill the end.
+    order=(
+        make_command Interop/{Patient,Leases,Votes,Leaders,StaticBinary,Scenarios} Architecture Cli/Slow Interop
+        make_gateway Interop/Gateways Architecture/NativeAot Gateway Interop/{Commands,Forecasts,Libquorum} Cli Testing
     )
+    [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker)
+    order+=(Architecture/Site {Cli,Gateway}/Dotnet@dotnet Ipc)
     [[ $mode == full ]] || order+=(Interop/Sockets@socket)
     add_other_projects $solution
     [[ $mode != all ]] || order+=(
@@ -67,7 +66,6 @@ else
     [[ $mode != all ]] || order+=(wait Interop/Quiet@{trixie,bullseye,sid})
 fi
 
-tests/install-packages.sh $mode
 build $solution
 run_in_order "$@"
 report
