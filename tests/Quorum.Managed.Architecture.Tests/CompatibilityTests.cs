@@ -8,7 +8,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// Programs written for earlier commits go on to work: see tests/compatibility. A folder there has the name of a
 /// commit, a program that was written for it, the reference assemblies of its libraries, and the samples as they were.
 /// </summary>
-[NonParallelizable]
+[Parallelizable]
 public sealed class CompatibilityTests
 {
     private static readonly string Old = Path.Combine(Repository.Root, "tests/compatibility");
@@ -25,10 +25,13 @@ public sealed class CompatibilityTests
         Directory.GetDirectories(Old).Where(static path => Directory.Exists(Path.Combine(path, "api")))
             .Select(static path => Path.GetFileName(path)!);
 
+    // A sample that did not change between two commits is built once.
     private static IEnumerable<string> Samples =>
-        from sample in Directory.GetDirectories(Old, "*", SearchOption.AllDirectories)
+        from sample in Directory.GetDirectories(Old, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
         where Path.GetFileName(Path.GetDirectoryName(sample)) == "samples"
-        select Path.GetRelativePath(Old, sample);
+        group sample by string.Concat(Directory.GetFiles(sample).Order(StringComparer.Ordinal).Select(Upgraded))
+        into same
+        select Path.GetRelativePath(Old, same.First());
 
     // Each program twice: with the packages of this build, and with the libraries of its commit. Then the samples. One
     // build for all, because each start of the build takes seconds. It goes on after a project that fails.
@@ -159,10 +162,7 @@ public sealed class CompatibilityTests
                 file.EndsWith(".csproj", StringComparison.Ordinal)
                     ? Path.Combine(Projects, ProjectOf(sample))
                     : Path.Combine(copy, Path.GetFileName(file)),
-                Regex.Replace(
-                    await File.ReadAllTextAsync(file),
-                    """(?<=Include="Quorum\.Managed[^"]*" Version=")[^"]+""",
-                    Architecture.Tests.Build.Version));
+                Upgraded(file));
         }
 
         if (sample == "44c8c3e/samples/Leader")
@@ -174,6 +174,11 @@ public sealed class CompatibilityTests
 
         return ProjectOf(sample);
     }
+
+    private static string Upgraded(string file) => Regex.Replace(
+        File.ReadAllText(file),
+        """(?<=Include="Quorum\.Managed[^"]*" Version=")[^"]+""",
+        Architecture.Tests.Build.Version);
 
     private static string Output(string commit, string kind) =>
         Path.Combine(Projects, kind + commit, "bin/Release/net10.0");

@@ -11,7 +11,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// The packages as users get them. They are packed from this build and restored from a folder into a fresh project,
 /// which runs.
 /// </summary>
-[NonParallelizable]
+[Parallelizable]
 public sealed class PackageTests
 {
     private const string Consumer =

@@ -7,7 +7,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>What deploy/release.sh makes of the last commit, for one of the packages.</summary>
-[NonParallelizable]
+[Parallelizable]
 public sealed class ReleaseTests
 {
     private const string Id = "Quorum.Managed.Protocol";

@@ -8,7 +8,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// The samples are for copying. Here they are copied out of the repository, built with the packages and run. So is the
 /// first service, as its guide says.
 /// </summary>
-[NonParallelizable]
+[Parallelizable]
 public sealed class SampleCopyTests
 {
     private const string Guide = "docs/getting-started.md";
