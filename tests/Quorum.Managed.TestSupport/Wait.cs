@@ -15,6 +15,8 @@ public static class Wait
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(16);
 
+    private static readonly TimeSpan PauseBetweenQuestions = TimeSpan.FromMilliseconds(200);
+
     /// <summary>The bound of each wait that names no other: long enough for a loaded machine.</summary>
     public static TimeSpan Bound { get; } = TimeSpan.FromMinutes(2);
 
@@ -135,6 +137,16 @@ public static class Wait
                 throw Missing(what, bound);
             }
         }
+    }
+
+    /// <summary>
+    /// The pause in a loop that asks another process until the answer is as wanted. Without it the loop takes a whole
+    /// processor from the other tests. Returns true, so that it can be the last part of the loop's condition.
+    /// </summary>
+    public static async Task<bool> BeforeAskingAgainAsync()
+    {
+        await Task.Delay(PauseBetweenQuestions);
+        return true;
     }
 
     private static TimeSpan Longer(TimeSpan pause) => pause < LongestPause ? 2 * pause : pause;

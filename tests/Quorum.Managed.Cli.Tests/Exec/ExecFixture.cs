@@ -26,6 +26,9 @@ public abstract class ExecFixture
 
     private readonly string _mark = "QUORUM_TEST_RUN=" + Guid.NewGuid().ToString("N");
 
+    // The processes that were there before the test. To read their environment at each look would take long.
+    private readonly HashSet<string> _older = [.. Directory.GetDirectories("/proc")];
+
     private protected static string Program { get; } =
         CommandProcess.Other ?? Path.Combine(AppContext.BaseDirectory, "quorum");
 
@@ -186,7 +189,10 @@ public abstract class ExecFixture
     private protected List<int> Living()
     {
         List<int> found = [];
-        foreach (string directory in Directory.EnumerateDirectories("/proc"))
+        string[] all = Directory.GetDirectories("/proc");
+        // A number can be given again.
+        _older.IntersectWith(all);
+        foreach (string directory in all.Except(_older))
         {
             if (int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out int process)
                 && IsMine(directory)

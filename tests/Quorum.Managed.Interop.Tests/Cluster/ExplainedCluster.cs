@@ -140,12 +140,13 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
         ClusterViewReader reader = new(PatientOptions.At(QuorumEndpoint.Path(cluster.Node(node).SocketPath)));
         await using (reader)
         {
-            ClusterView view = new();
+            ClusterView view = await reader.ReadAsync();
             QuorumExplanation explanation = view.Explain();
             using CancellationTokenSource limit = new(Patience);
             while (!IsSettled()
                 || (!limit.IsCancellationRequested && (IsForgetting() || wanted == !IsQuorate(explanation))))
             {
+                await Wait.BeforeAskingAgainAsync();
                 view = await reader.ReadAsync();
                 explanation = view.Explain();
                 if (limit.IsCancellationRequested && !IsSettled())

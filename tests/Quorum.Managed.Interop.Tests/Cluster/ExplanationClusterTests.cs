@@ -154,7 +154,8 @@ public sealed class ExplanationClusterTests : CorosyncFixture
         {
             text = (await reader.ReadAsync()).Explain().Text;
         }
-        while (!text.Contains(votes, StringComparison.Ordinal) && !limit.IsCancellationRequested);
+        while (!text.Contains(votes, StringComparison.Ordinal) && !limit.IsCancellationRequested
+            && await TestSupport.Wait.BeforeAskingAgainAsync());
 
         Assert.That(text, Does.Contain(votes));
         return text;

@@ -125,8 +125,7 @@ public sealed class QuorumOptionsTests : CorosyncFixture
                     found = [.. simulated.Select(Tell)];
                     return found.SequenceEqual(expected) && (step != "window" || Array.TrueForAll(found, HasShrunk));
                 },
-                step,
-                TimeSpan.FromSeconds(20));
+                step);
         }
         catch (TimeoutException) when (expected.Length > 0)
         {

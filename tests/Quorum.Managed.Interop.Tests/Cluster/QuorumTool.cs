@@ -24,6 +24,8 @@ internal sealed partial record QuorumTool(bool Quorate, string RingId, IReadOnly
             {
                 return (answer, tool);
             }
+
+            await Wait.BeforeAskingAgainAsync();
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Quorum.Managed.TestSupport;
 
@@ -193,16 +192,8 @@ public sealed class ExecTests : CorosyncFixture
     }
 
     // Waits until the processes have ended. A zombie has ended: its parent has yet to reap it.
-    private static async Task GoneAsync(params int[] processes)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (processes.Any(IsAlive))
-        {
-            TimeSpan elapsed = Stopwatch.GetElapsedTime(start);
-            Assert.That(elapsed, Is.LessThan(Patience), () => $"alive: {string.Join(' ', processes.Where(IsAlive))}");
-            await Task.Yield();
-        }
-    }
+    private static Task GoneAsync(params int[] processes) =>
+        Wait.UntilAsync(() => !processes.Any(IsAlive), $"the end of the processes {string.Join(' ', processes)}");
 
     private static bool IsAlive(int process)
     {

@@ -78,7 +78,8 @@ public sealed partial class ServicesCliTests : CorosyncFixture
                         + $" {match.Groups["connected"].Value}{match.Groups["mtu"].Value}"),
                 ];
             }
-            while (!ours.SequenceEqual(theirs) && Stopwatch.GetElapsedTime(start) < Patience);
+            while (!ours.SequenceEqual(theirs) && Stopwatch.GetElapsedTime(start) < Patience
+                && await Wait.BeforeAskingAgainAsync());
 
             Assert.That(ours, Is.EqualTo(theirs));
         }
@@ -94,14 +95,20 @@ public sealed partial class ServicesCliTests : CorosyncFixture
         Assert.That(ours.ExitCode, Is.Zero, ours.ToString());
         Assert.That(ours.Output, Is.EqualTo(native.Output).And.Contain("totem.version (u32) = 2"));
 
-        // Statistics change all the time, but not their keys.
-        ours = await QuorumCli.RunAsync(node, "map", "--stats", "stats.srp.");
-        native = await node.RunAsync("corosync-cmapctl", "-m", "stats", "stats.srp.");
-        Assert.That(Keys(ours), Is.EqualTo(Keys(native)).And.Not.Empty);
-
         ours = await QuorumCli.RunAsync(node, "map", "no.such.key");
         Assert.That(ours.ExitCode, Is.EqualTo(1));
         Assert.That(ours.Error, Does.Match(@"\Aquorum: no key [^\n]+'no\.such\.key'\.\n\z"));
+    }
+
+    // Statistics change all the time, but not their keys.
+    [Test]
+    [NotWith(Surroundings.Bullseye, "The command refuses to list the statistics before corosync 3.1.6.")]
+    public async Task Map_of_statistics_has_the_keys_that_cmapctl_has()
+    {
+        CorosyncNode node = (await SharedClusters.GetAsync()).Node(1);
+        CommandResult ours = await QuorumCli.RunAsync(node, "map", "--stats", "stats.srp.");
+        CommandResult native = await node.RunAsync("corosync-cmapctl", "-m", "stats", "stats.srp.");
+        Assert.That(Keys(ours), Is.EqualTo(Keys(native)).And.Not.Empty, ours.Error);
     }
 
     [Test]
@@ -227,7 +234,8 @@ public sealed partial class ServicesCliTests : CorosyncFixture
             links = await QuorumCli.RunAsync(node, "links", "--json");
         }
         while ((links.ExitCode != exitCode || QuorumCli.Lines(links).Length != count)
-            && !limit.IsCancellationRequested);
+            && !limit.IsCancellationRequested
+            && await Wait.BeforeAskingAgainAsync());
         Assert.That(links.ExitCode, Is.EqualTo(exitCode), links.ToString());
         return links;
     }

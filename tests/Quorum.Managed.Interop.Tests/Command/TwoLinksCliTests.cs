@@ -88,7 +88,8 @@ public sealed partial class TwoLinksCliTests : CorosyncFixture
             links = await AskLinksAsync(node);
         }
         while (!(links.Ours.SequenceEqual(links.Theirs) && Down(links.Ours).SequenceEqual(down))
-            && Stopwatch.GetElapsedTime(start) < Patience);
+            && Stopwatch.GetElapsedTime(start) < Patience
+            && await Wait.BeforeAskingAgainAsync());
         Assert.That(links.Ours, Is.EqualTo(links.Theirs));
         Assert.That(Down(links.Ours), Is.EqualTo(down));
         Assert.That(links.Exit, Is.EqualTo(down.Length == 0 ? 0 : 1));
@@ -118,7 +119,8 @@ public sealed partial class TwoLinksCliTests : CorosyncFixture
                 map = await QuorumCli.RunAsync(node, "map", prefix);
                 cmapctl = await node.RunAsync("corosync-cmapctl", prefix);
             }
-            while (map.Output != cmapctl.Output && Stopwatch.GetElapsedTime(start) < Patience);
+            while (map.Output != cmapctl.Output && Stopwatch.GetElapsedTime(start) < Patience
+                && await Wait.BeforeAskingAgainAsync());
             Assert.That(map.ExitCode, Is.Zero, map.ToString());
             Assert.That(map.Output, Is.EqualTo(cmapctl.Output));
         }

@@ -31,7 +31,7 @@ public sealed class PodmanSocketFileTests : CorosyncFixture
         await withFiles.ExpectAsync(Patience, "disconnected");
 
         // A container that is started now mounts the new files.
-        CommandResult again = await podman.RunAsync([.. Files, Podman.Image, "check"]);
+        CommandResult again = await podman.RunAsync([.. Files, Podman.Image, "check", "--timeout", "1m"]);
         Assert.That(again.ExitCode, Is.Zero, again.Error);
     }
 

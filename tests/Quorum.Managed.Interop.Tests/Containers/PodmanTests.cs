@@ -35,11 +35,15 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
     private CorosyncCluster _cluster = null!;
     private Podman _podman = null!;
 
+    // .NET takes seconds to start in a container, so CI gives those images only the plainest and the strictest setting.
     private static IEnumerable<TestCaseData> Rows =>
         from image in Enum.GetValues<PodmanImage>()
         from setting in Settings
-        select new TestCaseData(image, setting.Row, setting.Container, setting.Options).SetArgDisplayNames(
-            image.ToString(), setting.Row);
+        let row = new TestCaseData(image, setting.Row, setting.Container, setting.Options).SetArgDisplayNames(
+            image.ToString(), setting.Row)
+        select image is PodmanImage.Dotnet or PodmanImage.Musl && setting.Row is not ("a" or "e-f")
+            ? row.SetCategory(Lane.Rare)
+            : row;
 
     [OneTimeSetUp]
     public async Task StartAsync()
@@ -137,7 +141,8 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
         {
             health = await HealthAsync();
         }
-        while (health != "healthy" && Stopwatch.GetElapsedTime(continued) < Patience);
+        while (health != "healthy" && Stopwatch.GetElapsedTime(continued) < Patience
+            && await Wait.BeforeAskingAgainAsync());
         Assert.That(health, Is.EqualTo("healthy"));
         await _podman.ExpectAsync("rm", "-f", "-t", "0", "health");
     }
@@ -211,7 +216,8 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
         {
             log = await _podman.CommandAsync("logs", name);
         }
-        while (!Has(log) && Stopwatch.GetElapsedTime(start) < Patience);
+        while (!Has(log) && Stopwatch.GetElapsedTime(start) < Patience
+            && await Wait.BeforeAskingAgainAsync());
         Assert.That(Has(log), log.ToString());
 
         bool Has(CommandResult log) => (log.Output + log.Error).Contains(text, StringComparison.Ordinal);
@@ -219,7 +225,8 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
 
     private async Task<JsonElement> StatusAsync(string[] container)
     {
-        CommandResult result = await _podman.RunAsync([.. container, Podman.Image, "status", "--json"]);
+        CommandResult result =
+            await _podman.RunAsync([.. container, Podman.Image, "status", "--json", "--timeout", "1m"]);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         JsonElement status = QuorumCli.Parse(result.Output);
         Assert.That(status.GetProperty("state").GetString(), Is.EqualTo("quorate"), result.Output);

@@ -24,7 +24,7 @@ public sealed class TableSampleTests : CorosyncFixture
                 await first.WriteLineAsync($"{row}={new string((char)('a' + (row % 26)), RowLength)}");
                 answer = (await first.ReadLineAsync(Wait.Bound))!;
             }
-            while (answer != "written");
+            while (answer != "written" && await Wait.BeforeAskingAgainAsync());
         }
 
         await first.WriteLineAsync("");
@@ -38,7 +38,7 @@ public sealed class TableSampleTests : CorosyncFixture
             await late.WriteLineAsync("");
             copy = (await late.ReadLineAsync(Wait.Bound))!;
         }
-        while (copy.Length == 0);
+        while (copy.Length == 0 && await Wait.BeforeAskingAgainAsync());
 
         Assert.That(copy == table, "The copy differs.");
     }

@@ -154,6 +154,7 @@ public sealed class KeepalivedTests : CorosyncFixture
         while (!await condition())
         {
             Assert.That(limit.IsCancellationRequested, Is.False, story());
+            await Wait.BeforeAskingAgainAsync();
         }
     }
 }

@@ -66,6 +66,7 @@ public sealed partial class LinksOfAllTests : CorosyncFixture
                 }
 
                 Assert.That(limit.IsCancellationRequested, Is.False, now.ToString());
+                await Wait.BeforeAskingAgainAsync();
             }
         }
     }

@@ -80,7 +80,8 @@ public sealed class PrometheusTests : CorosyncFixture
                 answer = (await node.RunAsync(
                     "promtool", "query", "instant", "http://127.0.0.1:9990", query)).Output;
             }
-            while (!answer.Contains($"=> {value} @", StringComparison.Ordinal));
+            while (!answer.Contains($"=> {value} @", StringComparison.Ordinal)
+                && await Wait.BeforeAskingAgainAsync());
         }
     }
 

@@ -26,6 +26,7 @@ internal sealed class WakeUpAsker : IAsyncDisposable
         while ((await asker.TakeAsync()).Count == 0)
         {
             // It answers at once. The node is quorate, so the yes comes.
+            await Wait.BeforeAskingAgainAsync();
         }
 
         return asker;

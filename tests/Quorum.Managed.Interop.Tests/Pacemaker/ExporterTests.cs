@@ -119,6 +119,7 @@ public sealed partial class ExporterTests
 
             difference = $"only the exporter:\n{string.Join('\n', theirs.Except(ours))}\n"
                 + $"only the gateway:\n{string.Join('\n', ours.Except(theirs))}";
+            await Wait.BeforeAskingAgainAsync();
         }
 
         Assert.Fail($"{string.Join(", ", expected)}: {difference}");
@@ -143,11 +144,11 @@ public sealed partial class ExporterTests
         foreach ((string query, string value) in Queries)
         {
             using CancellationTokenSource limit = new(Patience);
-            string answer = "";
-            while (!answer.Contains($"=> {value} @", StringComparison.Ordinal))
+            string answer;
+            while (!(answer = await AskAsync(query)).Contains($"=> {value} @", StringComparison.Ordinal))
             {
                 Assert.That(limit.IsCancellationRequested, Is.False, $"{query} is not {value}: {answer}");
-                answer = await AskAsync(query);
+                await Wait.BeforeAskingAgainAsync();
             }
         }
     }
