@@ -46,9 +46,13 @@ internal static class MonitorsMeasure
         double client = await NumberAsync(child);
         double daemon = ProcessFigures.ResidentBytes(node.Pid) - resident;
 
-        // The first period is warm-up: the runtime compiles the code again that has become hot.
-        await child.WriteLineAsync("work");
-        _ = await NumberAsync(child);
+        // Warm-up: the runtime compiles the code again that has become hot. That can last into a second period.
+        for (int period = 0; period < 2; period++)
+        {
+            await child.WriteLineAsync("work");
+            _ = await NumberAsync(child);
+        }
+
         TimeSpan cpu = ProcessFigures.Cpu(node.Pid);
         await child.WriteLineAsync("work");
         double clientCpu = await NumberAsync(child) * 1000;

@@ -42,6 +42,7 @@ internal sealed class Page(PairedContext context)
         ("100 B to a group and back", "message of 100 B and back, shared memory, p50"),
         ("time per message in a stream of these", "many messages of 100 B and back, shared memory, each"),
         ("the daemon's processor time for each", "many messages of 100 B, shared memory, daemon CPU each"),
+        ("rounds of the totem token for each", "many messages of 100 B, shared memory, totem tokens each"),
         ("time per message with `SendAll`", "messages of 100 B, 100 in a call of ours, shared memory, each"),
         ("`quorum check`, beside `corosync-quorumtool -s`",
             "static quorum check (native: corosync-quorumtool -s), wall time"),

@@ -19,10 +19,9 @@ internal static class StartUpMeasure
         Measure(context, node, command, "status", "quorum status", Goal.None);
         string file = Path.Combine(Repository.Root, "artifacts/static/quorum");
 
-        // A yes takes 100 ms, in which corosync would record a stall.
-        Goal prompt = Goal.ManagedAtMost(130, "<= 130 ms");
-        Measure(context, node, file, "status", "static quorum status", prompt);
-        Measure(context, node, file, "check", "static quorum check", prompt);
+        // A yes takes 100 ms, in which corosync would record a stall. status also reads votes, names and links.
+        Measure(context, node, file, "status", "static quorum status", Goal.ManagedAtMost(150, "<= 150 ms"));
+        Measure(context, node, file, "check", "static quorum check", Goal.ManagedAtMost(130, "<= 130 ms"));
     }
 
     private static void Measure(
