@@ -79,7 +79,12 @@ public sealed class PathTests : SimulatedFixture
         await using GatewayProcess gateway = await StartLiveAsync();
         await gateway.UntilAsync("quorate");
         GatewayAnswer answer = await gateway.GetUntilAsync(
-            "/status", each => each.Json.GetProperty("nodes").GetArrayLength() == 3, "the nodes");
+            "/status",
+            each => each.Json.GetProperty("nodes").GetArrayLength() == 3
+                && each.Text("clusterName") is not null
+                && each.Json.GetProperty("votes").ValueKind == JsonValueKind.Object
+                && each.Json.GetProperty("changes").GetArrayLength() > 0,
+            "all parts of the status");
         JsonElement status = answer.Json;
         Assert.Multiple(() =>
         {
@@ -87,7 +92,6 @@ public sealed class PathTests : SimulatedFixture
             Assert.That(status.GetProperty("localNode").GetInt32(), Is.EqualTo(1));
             Assert.That(status.GetProperty("votes").GetProperty("quorum").GetInt32(), Is.EqualTo(2));
             Assert.That(status.GetProperty("nodes")[1].GetProperty("name").GetString(), Is.EqualTo("node2"));
-            Assert.That(status.GetProperty("changes").GetArrayLength(), Is.GreaterThan(0));
         });
     }
 

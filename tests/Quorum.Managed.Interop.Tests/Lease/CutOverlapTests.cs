@@ -9,7 +9,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// itself gives it, because a node whose sending is cut hears its predecessor's old tokens. So only the long form
 /// makes such cuts.
 /// </remarks>
-[Category(Lane.Leases)]
+[Category(Lane.Leases), Category(Lane.Rare)]
 public sealed class CutOverlapTests : CorosyncFixture
 {
     private static readonly int Cuts = Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
