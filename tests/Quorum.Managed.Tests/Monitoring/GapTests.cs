@@ -143,7 +143,7 @@ public sealed class GapTests
         Ask();
         Ask();
         _counters = _counters with { GatherEntered = 10 };
-        Tell(new RingId(new NodeId(1), 101));
+        Tell(Next);
         Assert.That(AskUntilQuorate(), Is.LessThan(TimeSpan.FromSeconds(2)));
     }
 
