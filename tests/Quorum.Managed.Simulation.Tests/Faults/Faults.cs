@@ -44,6 +44,9 @@ internal enum Fault
 // What each fault does, and its repair.
 internal sealed class Faults(World world)
 {
+    // A clock is set by a random time, unless a scene asks for this much or more.
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
     // Those that were applied. Repairs do not count.
     public int Count { get; private set; }
 
@@ -145,7 +148,7 @@ internal sealed class Faults(World world)
                 node.Machine.SetRate(1 + Chance.Of(-Setup.MostDrift, Setup.MostDrift));
                 return $"the clocks of {node} run {(node.Machine.Rate > 1 ? "fast" : "slow")}";
             case Fault.ClockIsSet:
-                TimeSpan by = Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
+                TimeSpan by = time >= Hour ? time : Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
                 world.Checker.AreClocksRight = false;
                 node.Machine.MoveWallClock(by);
                 return $"the wall clock of {node} is moved by {Story.Of(by)}";

@@ -15,14 +15,15 @@ internal sealed partial class Plot
         [
             UnseenAsync,
             .. Times(3, isFirst && elects && hasSides && setup.Configuration.Option == VoteOption.None, TakeoverAsync),
-            .. Times(2, elects, StuckAsync),
+            .. Times(4, elects, StuckAsync),
             .. Times(1, elects, ForgettingAsync),
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
             .. Times(1, Cluster.Nodes.Length == 3 && setup.PacemakerStart is null, MinorityAsync),
             .. Times(9, Timing != setup.Reloaded, ReloadAsync),
             .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
             .. Times(7, isLive, LateStartAsync),
-            .. Times(3, isLive, OldNewsAsync),
+            .. Times(5, isLive, OldNewsAsync),
+            .. Times(3, hasSides && Timing.Token > TimeSpan.FromSeconds(3), SleepersAsync),
         ];
 
         static IEnumerable<Func<Task>> Times(int count, bool fits, Func<Task> scene) =>
@@ -120,7 +121,7 @@ internal sealed partial class Plot
     {
         faults.Apply(Fault.Reload, Victim(), default);
         await Scheduler.Sleep(Chance.UpTo(_token));
-        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), Timing.Consensus * 1.2);
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), Timing.Consensus * 1.3);
     }
 
     // A node swallows the token and is shut down, so that the next ring is there before consensus has passed.
@@ -143,14 +144,8 @@ internal sealed partial class Plot
         faults.Apply(Fault.Kill, node, default);
         await NextAsync(Occasion.MonitorConnects);
         await Scheduler.Sleep(Chance.UpTo(Glance));
-        if (Chance.OneIn(2))
-        {
-            Pause(node, Chance.Seconds(0.5, 1.5));
-        }
-        else
-        {
-            faults.Apply(Fault.ClockIsSet, node, default);
-        }
+        Pause(node, Chance.Seconds(0.5, 1.5));
+        faults.Apply(Fault.ClockIsSet, node, TimeSpan.FromHours(1));
     }
 
     // A program sleeps through a new ring. Then its machine and the one before it in the ring sleep until they are
@@ -166,6 +161,17 @@ internal sealed partial class Plot
         Array.ForEach(nodes[..2], node => faults.Apply(Fault.MachineSleeps, node, sleep));
         await Scheduler.Sleep(sleep - Glance);
         Array.ForEach(nodes[2..], node => faults.Apply(Fault.CutOff, node, _token));
+    }
+
+    // The node that holds the token sleeps together with the next one. When they wake up, that one first reports
+    // the age of a token from before, and then gets a fresh one.
+    private async Task SleepersAsync()
+    {
+        TimeSpan sleep = Chance.Seconds(1, 3);
+        await Scheduler.Sleep(Cluster[2].Daemon!.UntilNextAge * 0.95);
+        faults.Apply(Fault.CutOff, Cluster[3], sleep + _token);
+        faults.Apply(Fault.MachineSleeps, Cluster[1], sleep);
+        faults.Apply(Fault.MachineSleeps, Cluster[2], sleep);
     }
 
     // A daemon wakes up while its lease still runs. It is cut off, and finds the copies of a token in its sockets.

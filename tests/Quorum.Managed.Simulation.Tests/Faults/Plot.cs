@@ -18,7 +18,7 @@ internal sealed partial class Plot(World world, Faults faults)
         // The checker ends each of these waits that lasts too long.
         await Scheduler.Sleep(Chance.Seconds(0, 1));
         world.StartPrograms();
-        for (int scene = 0, scenes = Chance.Of(0, 1, 2, 2); scene < scenes; scene++)
+        for (int scene = 0, scenes = Chance.Of(0, 2, 2, 3); scene < scenes; scene++)
         {
             await UntilWellAsync();
             await Chance.Of(Scenes(isFirst: scene == 0))();

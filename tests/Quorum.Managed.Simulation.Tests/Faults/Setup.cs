@@ -14,7 +14,9 @@ internal sealed class Setup
             : Chance.OneIn(2) ? Timing.Default(nodes)
             : Timing.Of(Chance.Of(700, 1000, 1000, 2000, 3000));
         Configuration = new Configuration(nodes, timing, OptionFor(nodes));
-        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(4) ? timing.Times(Chance.Of(0.8, 1.25)) : timing;
+        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
+            ? timing.Times(Chance.Of(0.8, 0.8, 1.25))
+            : timing;
         (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
         LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
 

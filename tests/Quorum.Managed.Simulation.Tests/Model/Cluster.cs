@@ -70,10 +70,15 @@ internal sealed class Cluster
         int copies = 1;
         if (packet is Token && TokensToLose + TokensToRepeat > 0)
         {
-            (copies, TokensToLose, TokensToRepeat) = TokensToLose > 0
-                ? (0, TokensToLose - 1, TokensToRepeat) : (2, 0, TokensToRepeat - 1);
-            TokenLostAt = copies == 0 ? Scheduler.Now : TokenLostAt;
-            TokenRepeatedAt = copies == 2 ? Scheduler.Now : TokenRepeatedAt;
+            if (TokensToLose > 0)
+            {
+                (copies, TokensToLose, TokenLostAt) = (0, TokensToLose - 1, Scheduler.Now);
+            }
+            else
+            {
+                (copies, TokensToRepeat, TokenRepeatedAt) = (2, TokensToRepeat - 1, Scheduler.Now);
+            }
+
             Disturb();
         }
 

@@ -14,6 +14,7 @@ internal sealed class Daemon
     private readonly List<Action> _waitingTimers = [];
     private readonly Alarm _ageAlarm;
     private ulong _age;
+    private Moment _ageWrittenAt = Scheduler.Now;
     private (DateTimeOffset End, TimeSpan Length)? _recordedStall;
     private bool _isStalled;
     private bool _isSuspended;
@@ -57,6 +58,8 @@ internal sealed class Daemon
     public bool IsSynchronising { get; private set; }
 
     public Moment SlowUntil { get; set; }
+
+    public TimeSpan UntilNextAge => Moment.Later(_ageWrittenAt + AgeInterval, Scheduler.Now) - Scheduler.Now;
 
     // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
     // IsRecorded is false after a suspension of the machine.
@@ -225,6 +228,7 @@ internal sealed class Daemon
     private void WriteAge()
     {
         _age = (ulong)(Node.Machine.Awake - Totem.FreshTokenAt).TotalMilliseconds;
+        _ageWrittenAt = Scheduler.Now;
         _ageAlarm.Set(AgeInterval + Chance.Milliseconds(0, 2));
     }
 }
