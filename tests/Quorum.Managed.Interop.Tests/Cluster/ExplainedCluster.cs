@@ -113,6 +113,14 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
 
     private async Task ReturnAsync(int[] nodes, Leaving way)
     {
+        // With a device, corosync can abort if several nodes join at once: protocol-docs/daemon-behaviour.md.
+        if (cluster.Options.NetDevice && nodes.Length > 1)
+        {
+            await ReturnAsync(nodes[..1], way);
+            await ReturnAsync(nodes[1..], way);
+            return;
+        }
+
         _present.UnionWith(nodes);
         if (way == Leaving.CutOff)
         {

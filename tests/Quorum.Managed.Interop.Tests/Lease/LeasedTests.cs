@@ -50,7 +50,10 @@ public sealed class LeasedTests : CorosyncFixture
                 CultureInfo.InvariantCulture,
                 $"{nodes} nodes, {transport}, {fault}, excluded [{string.Join(' ', excluded)}]: {report}");
             await TestContext.Progress.WriteLineAsync(line);
-            if (report.Overlap > TimeSpan.Zero || report.Gap < TimeSpan.Zero)
+
+            // After a clean shutdown the next ring is there at once, so its gap only shows how fast the monitor was
+            // scheduled. The other nodes wait all the same, which the overlap checks.
+            if (report.Overlap > TimeSpan.Zero || (report.Gap < TimeSpan.Zero && fault != LeasedFault.Leave))
             {
                 wrong.Add(line + "\n" + lease.TakeTimeline());
                 await TestContext.Progress.WriteLineAsync(wrong[^1]);
