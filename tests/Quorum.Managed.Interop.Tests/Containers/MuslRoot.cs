@@ -20,7 +20,9 @@ internal static class MuslRoot
 
     private static async Task<string> BuildAsync()
     {
-        string folder = Path.Combine(Repository.Root, "artifacts", "musl");
+        // Lanes run side by side, and the script begins by removing the folder.
+        string lane = Path.GetFileName(Environment.GetEnvironmentVariable("QUORUM_TEST_LANE")) ?? "by-hand";
+        string folder = Path.Combine(Repository.Root, "artifacts", "musl", lane);
         await using NodeProcess build = NodeProcess.Start(
             ["bash", Path.Combine(Repository.Root, "tests", "versions", "make-musl-root.sh"), folder],
             [],
