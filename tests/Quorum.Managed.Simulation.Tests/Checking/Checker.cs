@@ -155,6 +155,10 @@ internal sealed partial class Checker(World world)
         return end - LeaseMargin + copy;
     }
 
+    // A monitor that sees other timeouts reads the whole configuration before it uses them, so its daemon must answer.
     private static bool IsLearningTimeouts(Client client) =>
-        !HadTime(client.Process.WellSince, client.TimingChangedAt, Now);
+        !HadTime(client.Process.WellSince, client.TimingChangedAt, Now)
+        || (client.Process.Node.Daemon is { } daemon
+            && daemon.StalledSince < Moment.Later(client.Process.WellSince, client.TimingChangedAt) + Slack
+            && !HadTime(daemon.StalledUntil, client.TimingChangedAt, Now));
 }

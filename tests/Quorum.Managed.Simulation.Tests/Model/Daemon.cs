@@ -59,6 +59,11 @@ internal sealed class Daemon
 
     public Moment SlowUntil { get; set; }
 
+    // Its last stall.
+    public Moment StalledSince { get; private set; }
+
+    public Moment StalledUntil { get; private set; }
+
     public TimeSpan UntilNextAge => Moment.Later(_ageWrittenAt + AgeInterval, Scheduler.Now) - Scheduler.Now;
 
     // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
@@ -111,6 +116,7 @@ internal sealed class Daemon
     public void Stall(TimeSpan time, bool isSuspended = false)
     {
         (_isStalled, _isSuspended) = (true, isSuspended);
+        (StalledSince, StalledUntil) = (Scheduler.Now, Scheduler.Now + time);
         Scheduler.After(time, () => Wake(time));
     }
 
