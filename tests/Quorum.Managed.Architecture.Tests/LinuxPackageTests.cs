@@ -303,7 +303,9 @@ public sealed class LinuxPackageTests
             .. (result.Output + result.Error).Split('\n')
                 .Where(static line => line.Contains("E: ", StringComparison.Ordinal))
                 // /bin/true is neither static nor signed, and who releases signs.
-                .Where(static line => !line.Contains("no-signature", StringComparison.Ordinal)),
+                .Where(static line => !line.Contains("no-signature", StringComparison.Ordinal))
+                // rpmlint takes the file with the symbols for a library.
+                .Where(static line => !line.Contains("dependency-information /usr/lib/debug/", StringComparison.Ordinal)),
         ];
         Assert.That(errors, Is.Empty);
     }

@@ -143,7 +143,7 @@ internal sealed partial class Checker(World world)
         }
 
         // The exceptions of docs/lease.md, "What it rests on", in which a copy of a token can pass as fresh.
-        TimeSpan copy = whole - Cluster.TokenRepeatedAt < node.Timing.Token ? node.Timing.Token
+        TimeSpan copy = whole - Cluster.StrayCopyAt < node.Timing.Token ? node.Timing.Token
             : whole - Cluster.TokenLostAt < node.Timing.Token ? node.Timing.Hold
             : TimeSpan.Zero;
         (TimeSpan shortest, TimeSpan longest) = client.ConsensusWithin(ReloadSpread);

@@ -3,6 +3,8 @@ namespace Quorum.Managed.Simulation.Tests;
 // The nodes, and the network between them.
 internal sealed class Cluster
 {
+    private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(2);
+
     private readonly List<(NodeSet Senders, NodeSet Receivers)> _drops = [];
 
     public Cluster(Configuration configuration)
@@ -29,10 +31,10 @@ internal sealed class Cluster
 
     public int TokensToRepeat { get; set; }
 
-    // When it last did so.
     public Moment? TokenLostAt { get; private set; }
 
-    public Moment? TokenRepeatedAt { get; private set; }
+    // When a node last got a copy that it cannot tell by its time: together with the token, or of an earlier ring.
+    public Moment? StrayCopyAt { get; private set; }
 
     // The last fault, repair or new ring; in the future while a fault lasts that keeps any side from working.
     public Moment DisturbedUntil { get; private set; }
@@ -76,7 +78,7 @@ internal sealed class Cluster
             }
             else
             {
-                (copies, TokensToRepeat, TokenRepeatedAt) = (2, TokensToRepeat - 1, Scheduler.Now);
+                (copies, TokensToRepeat, StrayCopyAt) = (2, TokensToRepeat - 1, Scheduler.Now);
             }
 
             Disturb();
@@ -88,6 +90,7 @@ internal sealed class Cluster
             {
                 if (Reaches(packet.Sender, receiver))
                 {
+                    NoteStrayCopy(packet, this[receiver]);
                     this[receiver].Daemon?.Receive(packet);
                 }
             });
@@ -102,6 +105,16 @@ internal sealed class Cluster
             {
                 Send(packet, node.Id);
             }
+        }
+    }
+
+    private void NoteStrayCopy(Packet packet, Node receiver)
+    {
+        if (packet is Token token && receiver.Daemon?.Totem is { IsOperational: true } totem)
+        {
+            bool isTwin = receiver.LastToken is var (last, at) && last == token && Scheduler.Now - at < Together;
+            StrayCopyAt = isTwin || token.Ring.Sequence < totem.Ring.Sequence ? Scheduler.Now : StrayCopyAt;
+            receiver.LastToken = (token, Scheduler.Now);
         }
     }
 }
@@ -125,6 +138,9 @@ internal sealed class Node(Cluster cluster, int id)
 
     // The highest number of a ring that it knows. corosync keeps it on disk.
     public ulong RingSequence { get; set; }
+
+    // The last totem token that has reached it.
+    public (Token Token, Moment At)? LastToken { get; set; }
 
     public void StartDaemon() => Daemon ??= IsOn ? new Daemon(this) : null;
 
