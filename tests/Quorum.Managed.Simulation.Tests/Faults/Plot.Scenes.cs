@@ -168,7 +168,7 @@ internal sealed partial class Plot
     private async Task SleepersAsync()
     {
         TimeSpan sleep = Chance.Seconds(1, 3);
-        await Scheduler.Sleep(Cluster[2].Daemon!.UntilNextAge * 0.95);
+        await Scheduler.Sleep(Cluster[2].Daemon?.UntilNextAge * 0.95 ?? TimeSpan.Zero);
         faults.Apply(Fault.CutOff, Cluster[3], sleep + _token);
         faults.Apply(Fault.MachineSleeps, Cluster[1], sleep);
         faults.Apply(Fault.MachineSleeps, Cluster[2], sleep);

@@ -26,7 +26,10 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             Tell(
                 to => new NodeListChangedEvent(ring.Id, ring.Members.Ids, joined.Ids, left.Ids).WriteTo(to),
                 () => _readList = ring.Sequence);
-            if (left.Count > 0 && Daemon.Node.Cluster.Configuration.Option == VoteOption.Device)
+
+            // A monitor knows of the device only when it has read the configuration.
+            if (left.Count > 0 && Daemon.Node.Cluster.Configuration.Option == VoteOption.Device
+                && Client.LastTiming is not null)
             {
                 Refuse();
             }
