@@ -5,15 +5,24 @@ internal static class Verdict
 {
     public static string? Violation { get; private set; }
 
-    public static void Begin() => Violation = null;
+    public static bool HasEnded { get; private set; }
+
+    public static void Begin() => (Violation, HasEnded) = (null, false);
+
+    // With one real thread, a step cannot wait for another step that it has interrupted.
+    public static void EndEarly()
+    {
+        Story.Tell("the seed ends here, because a thread would have to wait for one that stands still");
+        HasEnded = Scheduler.IsStopped = true;
+    }
 
     // A process that is killed within a step runs that step to its end, but nothing that it does then counts.
     public static void Violate(string what)
     {
-        if (Violation is null && Scheduler.Current is not { IsDead: true })
+        if (!HasEnded && Scheduler.Current is not { IsDead: true })
         {
             Story.Tell($"VIOLATION: {what}");
-            (Violation, Scheduler.IsStopped) = (what, true);
+            (Violation, HasEnded, Scheduler.IsStopped) = (what, true, true);
         }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class World
         Task plot = new Plot(world, faults).RunAsync();
         world.Watch(plot);
         world.Checker.Watch();
-        while (!plot.IsCompleted && !Scheduler.IsStopped)
+        while (!plot.IsCompleted && !Verdict.HasEnded)
         {
             try
             {

@@ -53,9 +53,17 @@ internal class SimulatedProcess(int number, Machine machine)
     }
 
     // For a thread that spins until another one has done something.
-    public void RunNewThread() => Scheduler.Run(
-        _threads.Find(static thread => thread.Work is not null)
-        ?? throw new InvalidOperationException("A thread spins, and no other one will end its wait."));
+    public void RunNewThread()
+    {
+        if (!HasNewThreads && Interrupted > 0 && Locks.Count > 0)
+        {
+            Verdict.EndEarly();
+        }
+
+        Scheduler.Run(
+            _threads.Find(static thread => thread.Work is not null)
+            ?? throw new InvalidOperationException("A thread spins, and no other one will end its wait."));
+    }
 
     // Between two steps.
     public void Pause(TimeSpan time) =>
