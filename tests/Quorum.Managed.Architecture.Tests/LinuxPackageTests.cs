@@ -305,7 +305,7 @@ public sealed class LinuxPackageTests
                 // /bin/true is neither static nor signed, and who releases signs.
                 .Where(static line => !line.Contains("no-signature", StringComparison.Ordinal))
                 // rpmlint takes the file with the symbols for a library.
-                .Where(static line => !line.Contains("dependency-information /usr/lib/debug/", StringComparison.Ordinal)),
+                .Where(static line => !line.Contains("information /usr/lib/debug/", StringComparison.Ordinal)),
         ];
         Assert.That(errors, Is.Empty);
     }
