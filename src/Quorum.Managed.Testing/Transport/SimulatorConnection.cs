@@ -311,7 +311,7 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
             delay = TakeFault(FaultKind.Slow)?.Delay ?? TimeSpan.Zero;
         }
 
-        await Task.Delay(delay, server.Stopping).ConfigureAwait(false);
+        await Task.Delay(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, server.Stopping).ConfigureAwait(false);
         lock (server.Mutex)
         {
             if (_channel is not { } channel)
