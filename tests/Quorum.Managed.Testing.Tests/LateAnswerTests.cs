@@ -51,7 +51,29 @@ public sealed class LateAnswerTests(IpcConnectionType transport) : FaultFixture(
     [Test]
     public async Task Cmap_is_usable_after_a_late_value_within_an_enumeration([Values] bool async)
     {
-        using CmapConnection connection = CmapConnection.Connect(With<CorosyncConnectionOptions>());
+        Assert.That(await GrowingLimit.RunAsync(Short, TryAsync, static wasListed => wasListed));
+
+        // The listing has the same timeout as the call that is given up, and a busy machine can need longer.
+        async Task<bool> TryAsync(TimeSpan limit)
+        {
+            using CmapConnection connection =
+                CmapConnection.Connect(With<CorosyncConnectionOptions>() with { RequestTimeout = limit });
+            try
+            {
+                await GiveUpWithinEnumerationAsync(connection, async);
+            }
+            catch (QuorumException e) when (e.Errno == Ipc.Errno.ETIMEDOUT)
+            {
+                return false;
+            }
+
+            Repeat(() => Assert.That(connection.TryGet("totem.cluster_name", out _)));
+            return true;
+        }
+    }
+
+    private async Task GiveUpWithinEnumerationAsync(CmapConnection connection, bool async)
+    {
         if (async)
         {
             await foreach (CmapKey key in connection.ListKeysAsync("totem.cluster_name"))
@@ -67,8 +89,6 @@ public sealed class LateAnswerTests(IpcConnectionType transport) : FaultFixture(
                 break;
             }
         }
-
-        Repeat(() => Assert.That(connection.TryGet("totem.cluster_name", out _)));
     }
 
     // The simulator answers when the fault is lifted, and so never within the call's time.
