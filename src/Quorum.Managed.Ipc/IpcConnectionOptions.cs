@@ -100,8 +100,8 @@ public enum WaitStrategy
 
     /// <summary>
     /// The default. Spin for up to 50 microseconds, then sleep in the kernel (futex; ppoll over sockets). A call spins
-    /// only if spinning has recently saved time, the previous call was less than a millisecond ago, and the machine or
-    /// container has more than one processor. So calls in quick succession keep their processor busy while they wait.
+    /// only if spinning has recently saved time, the process's last call was under a millisecond ago, and it has more
+    /// than one processor. So calls in quick succession keep their processor busy while they wait.
     /// Over sockets the daemon sleeps between two calls in any case. There, spinning uses as much processor time as
     /// libquorum does for sleeping and waking, or up to a third more.
     /// </summary>

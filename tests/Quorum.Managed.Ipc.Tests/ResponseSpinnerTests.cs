@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
 using Quorum.Managed.Ipc.SharedMemory;
 
@@ -78,6 +79,17 @@ public sealed class ResponseSpinnerTests
             Never(spinner),
             Is.GreaterThan(1),
             "the next call in quick succession spins as if there had been no rare call");
+    }
+
+    [Test]
+    public void A_call_spins_if_another_connection_of_the_process_has_just_called()
+    {
+        StrongBox<long> lastCall = new();
+        ResponseSpinner first = new(WaitStrategy.Adaptive, 2, _time, lastCall);
+        ResponseSpinner second = new(WaitStrategy.Adaptive, 2, _time, lastCall);
+        _time.Advance(TimeSpan.FromMilliseconds(500));
+        Assert.That(Never(first), Is.Zero, "the daemon is asleep");
+        Assert.That(Never(second), Is.GreaterThan(1), "the first call has woken it");
     }
 
     [Test]

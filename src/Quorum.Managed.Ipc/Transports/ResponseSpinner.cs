@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
 
 namespace Quorum.Managed.Ipc;
@@ -7,6 +8,7 @@ namespace Quorum.Managed.Ipc;
 //
 // A call that comes more than a millisecond after the previous one does not spin and does not change the budget. By
 // then the daemon is asleep, and the kernel often wakes it on the caller's processor, where spinning would delay it.
+// The previous call may be on another connection of this process, as when many monitors ask one after the other.
 //
 // When the budget has become too small to be useful, only every 16th call spins, for the trial time. A shorter trial
 // would never succeed: while the client sleeps between two calls the daemon sleeps too, and waking the daemon takes 15
@@ -18,24 +20,26 @@ internal sealed class ResponseSpinner
     private static readonly TimeSpan LargestBudget = TimeSpan.FromMicroseconds(50);
     private static readonly TimeSpan TrialBudget = TimeSpan.FromMicroseconds(30);
     private static readonly TimeSpan SmallestBudget = TimeSpan.FromMicroseconds(2);
+    private static readonly StrongBox<long> LastCallOfProcess = new();
     private readonly TimeProvider _time;
+    private readonly StrongBox<long> _lastCall;
     private readonly bool _enabled;
     private TimeSpan _budget = TrialBudget;
-    private long _lastCall;
     private int _callsWithoutBudget;
 
     // ProcessorCount respects the affinity and the container's limit. With only one processor, spinning would keep the
     // daemon from answering.
     public ResponseSpinner(WaitStrategy strategy)
-        : this(strategy, Environment.ProcessorCount, TimeProvider.System)
+        : this(strategy, Environment.ProcessorCount, TimeProvider.System, LastCallOfProcess)
     {
     }
 
-    internal ResponseSpinner(WaitStrategy strategy, int processors, TimeProvider time)
+    internal ResponseSpinner(WaitStrategy strategy, int processors, TimeProvider time, StrongBox<long>? lastCall = null)
     {
         _enabled = strategy != WaitStrategy.Blocking && processors > 1;
         _time = time;
-        _lastCall = time.GetTimestamp();
+        _lastCall = lastCall ?? new();
+        _lastCall.Value = time.GetTimestamp();
     }
 
     // Returns whether a response was seen. False does not mean that there is none, because not every call looks.
@@ -48,8 +52,8 @@ internal sealed class ResponseSpinner
         }
 
         long start = _time.GetTimestamp();
-        TimeSpan budget = _time.GetElapsedTime(_lastCall, start) > LongestGap ? TimeSpan.Zero : NextBudget();
-        _lastCall = start;
+        TimeSpan budget = _time.GetElapsedTime(_lastCall.Value, start) > LongestGap ? TimeSpan.Zero : NextBudget();
+        _lastCall.Value = start;
         if (budget == TimeSpan.Zero)
         {
             return false;
