@@ -84,4 +84,7 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
     /// <param name="right">The other.</param>
     /// <returns><see langword="true"/> when they do.</returns>
     public static bool operator !=(NodeList left, NodeList right) => !left.Equals(right);
+
+    // Not LINQ's Except, whose sets each process would have to compile just when corosync has restarted.
+    internal NodeList Without(NodeList other) => Create(Array.FindAll(_nodes ?? [], node => !other.Contains(node)));
 }
