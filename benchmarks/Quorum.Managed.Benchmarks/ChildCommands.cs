@@ -46,6 +46,9 @@ internal static class ChildCommands
             case ["nodes", var count]:
                 await SimulatorMeasure.NodesAsync(Number(count));
                 return 0;
+            case ["clusters", var count]:
+                await SimulatorMeasure.ClustersAsync(Number(count));
+                return 0;
             default:
                 return 64;
         }

@@ -76,6 +76,8 @@ internal sealed class Page(PairedContext context)
         ($"simulator: {context.Plan.Nodes} nodes with a monitor each, until all are quorate",
             "simulator: many nodes with a monitor each, until all are quorate"),
         ("until they all know of a cut", "simulator: until they all know of a cut"),
+        ($"simulator: {context.Plan.Nodes} clusters of one node, until all are quorate",
+            "simulator: as many clusters of one node, until all are quorate"),
     ];
 
     public Series? Find(string title) =>

@@ -17,10 +17,12 @@ internal static class SimulatorMeasure
         Series start = context.Add(
             "simulator: many nodes with a monitor each, until all are quorate", "s", Goal.ManagedAtMost(3, "<= 3 s"));
         Series cut = context.Add("simulator: until they all know of a cut", "s", Goal.ManagedAtMost(1, "<= 1 s"));
+        Series apart = context.Add("simulator: as many clusters of one node, until all are quorate", "s", Goal.None);
         for (int i = 0; i < plan.MonitorPairs; i++)
         {
             Run("keys", plan.Keys, keys, list);
             Run("nodes", plan.Nodes, start, cut);
+            Run("clusters", plan.Nodes, apart);
         }
 
         return Task.CompletedTask;
@@ -59,6 +61,19 @@ internal static class SimulatorMeasure
         ManyClients.WaitForAll(monitors, now => now.State != QuorumState.Unknown && now.Members.Count < count);
         ManyClients.PrintSecondsSince(start);
         await Task.WhenAll(monitors.Select(static monitor => monitor.DisposeAsync().AsTask()));
+    }
+
+    // The same number of monitors and connections as in NodesAsync, but each node list has one entry.
+    public static async Task ClustersAsync(int count)
+    {
+        SimulatorGroup[] groups = [.. Enumerable.Range(0, count).Select(static _ => SimulatorGroup.Start(1))];
+        long start = Stopwatch.GetTimestamp();
+        QuorumMonitor[] monitors =
+            [.. groups.Select(static group => ManyClients.StartMonitor(QuorumEndpoint.Parse(group[1].Endpoint)))];
+        ManyClients.WaitForAll(monitors, static now => now.IsQuorate);
+        ManyClients.PrintSecondsSince(start);
+        await Task.WhenAll(monitors.Select(static monitor => monitor.DisposeAsync().AsTask()));
+        await Task.WhenAll(groups.Select(static group => group.DisposeAsync().AsTask()));
     }
 
     private static void Run(string job, int size, params Series[] steps)
