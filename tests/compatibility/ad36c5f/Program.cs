@@ -27,6 +27,12 @@ await using (LeaderElection election = new("old", new LeaderElectionOptions
             async (term, lost) =>
             {
                 Check(term is { FencingToken: > 0, Lost.IsCancellationRequested: false }, "term");
+                while (election.Leader is null)
+                {
+                    // It comes late, as the documentation of that commit says too.
+                    await Task.Delay(10, lost);
+                }
+
                 Check(election.Leader is { IsThisNode: true, Value: "here", Source: LeaderSource.Election }, "leader");
                 await done.CancelAsync();
             },
