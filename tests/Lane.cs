@@ -65,7 +65,7 @@ internal static class Lane
     /// <summary>As <see cref="Sockets"/>, but only <c>--all</c> runs it over sockets.</summary>
     public const string MoreSockets = nameof(MoreSockets);
 
-    /// <summary>Also runs with the program on .NET, because it depends on how .NET starts and takes signals.</summary>
+    /// <summary><c>--all</c> also runs it on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 
     /// <summary>Forecasts beside what Pacemaker then does. CI runs them with Pacemaker 3 too.</summary>

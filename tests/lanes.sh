@@ -2,8 +2,10 @@
 # How tests/run.sh builds, runs its lanes and reports. That script sets "mode" (quick, full, ci or all) and "order".
 declare mode order
 
-# Tests on clusters mostly wait.
-readonly AT_ONCE=14
+# Tests on clusters mostly wait, and --all has many of them. More lanes only make each cluster live longer, and its
+# daemons use processor time all the while.
+AT_ONCE=9
+[[ $mode != all ]] || AT_ONCE=14
 # Most processes end before it would pay to compile their methods a second time. Measured: a seventh less processor
 # time.
 export DOTNET_TieredPGO=0
@@ -263,7 +265,7 @@ report() {
         rm "${sid[@]}"
     fi
     [[ $mode != quick ]] ||
-        echo "Left out: what takes long. CI=true tests/run.sh runs it, and tests/run.sh --all everything."
+        echo "Left out: what takes long. CI=true tests/run.sh runs most of it, and tests/run.sh --all everything."
     read -r passed failed skipped < <(sum "$results"/*.counts)
     echo "$passed passed, $failed failed, $skipped skipped"
     ((failed == 0 && passed > 0))

@@ -7,7 +7,7 @@
 #   tests/run.sh [--all] [--long] [LANE.. | extra arguments of dotnet test]
 #
 # Without arguments it shows in some minutes that the product works: most unit tests, and connections, the monitor and
-# the command on real clusters. With CI=true the rest runs too, and what cannot run fails.
+# the command on real clusters. With CI=true all but the rare tests run, and what cannot run fails.
 #
 # --all also runs the rare tests, and other releases of corosync. --long makes the random campaigns longer, for some
 # hours. Extra arguments, which begin with a dash, make the projects run one after the other.
@@ -44,13 +44,11 @@ elif (($#)); then
     order=()
     add_other_projects $solution
 else
-    # The longest lanes begin. They keep the processors busy while the gateway is compiled, and short ones fill the end.
-    order=(
-        make_command Interop/{Patient,Leases,Votes,Leaders,StaticBinary,Scenarios} Architecture Cli/Slow Interop
-        make_gateway Interop/Gateways Architecture/NativeAot Gateway Interop/{Commands,Forecasts,Libquorum} Cli Testing
-    )
+    # The longest lanes begin, and short ones that keep the processors busy fill the end.
+    order=(make_command Interop/{Leaders,Scenarios,Leases,Patient} Interop Architecture Cli/Slow Interop/StaticBinary)
     [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker)
-    order+=(Architecture/Site {Cli,Gateway}/Dotnet@dotnet Ipc)
+    [[ $mode != all ]] || order+=(make_gateway Architecture/{NativeAot,Site} {Cli,Gateway}/Dotnet@dotnet)
+    order+=(Interop/{Forecasts,Votes,Gateways,Commands,Libquorum} Gateway Testing Cli Ipc)
     [[ $mode == full ]] || order+=(Interop/Sockets@socket)
     add_other_projects $solution
     [[ $mode != all ]] || order+=(
@@ -62,8 +60,7 @@ else
         try_benchmarks
     )
     order+=(wait Interop/Quiet)
-    [[ $mode == full ]] || order+=(Interop/Quiet@socket)
-    [[ $mode != all ]] || order+=(wait Interop/Quiet@{trixie,bullseye,sid})
+    [[ $mode != all ]] || order+=(Interop/Quiet@socket wait Interop/Quiet@{trixie,bullseye,sid})
 fi
 
 build $solution

@@ -7,7 +7,7 @@ namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>Native AOT and trimming: a program that holds all of the libraries, and the tool.</summary>
 [NonParallelizable]
-[Category(Lane.NativeAot)]
+[Category(Lane.NativeAot), Category(Lane.Rare)]
 public sealed class AheadOfTimeTests
 {
     // The first bytes of a native program.
@@ -36,7 +36,6 @@ public sealed class AheadOfTimeTests
 
     // Warnings are errors, so that one of trimming or of the compiler fails the build.
     [Test]
-    [Category(Lane.Rare)]
     public async Task Program_with_all_libraries_compiles_ahead_without_a_warning_and_runs()
     {
         await CompileAsync(

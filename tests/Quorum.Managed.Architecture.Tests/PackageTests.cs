@@ -130,6 +130,7 @@ public sealed class PackageTests
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Script_sample_takes_the_package_and_answers_by_its_exit_code()
     {
         string script = Path.Combine(PackageFeed.Folder, "quorum.fsx");
@@ -173,6 +174,7 @@ public sealed class PackageTests
 
     // A debugger looks for symbols in the assembly and beside it, and NuGet puts none there.
     [Test]
+    [Category(Lane.Rare)]
     public async Task Library_from_the_script_has_its_symbols_and_sources_in_the_assembly()
     {
         const string Id = "Quorum.Managed.Protocol";
@@ -196,6 +198,7 @@ public sealed class PackageTests
 
     // The highest version of all sources wins otherwise, and anybody can publish one.
     [Test]
+    [Category(Lane.Rare)]
     public async Task Package_of_the_same_name_in_another_source_is_not_taken()
     {
         string project = Directory.CreateDirectory(Path.Combine(PackageFeed.Folder, "Wary")).FullName;

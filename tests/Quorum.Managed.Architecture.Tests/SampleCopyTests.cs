@@ -104,6 +104,7 @@ public sealed class SampleCopyTests
     // The commands of its page, as written, in a node of a real cluster, which has a /run of its own.
     [Test]
     [Category("Corosync")]
+    [Category(Lane.Rare)]
     public async Task Program_of_the_man_page_follows_quorum_in_an_image_with_only_the_C_library()
     {
         string[] programs = ["podman", "runc", "gcc"];

@@ -8,7 +8,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// without a Chromium, as the test of the gateway's page is.
 /// </summary>
 [NonParallelizable]
-[Category(Lane.Site)]
+[Category(Lane.Site), Category(Lane.Rare)]
 public sealed class SiteTests
 {
     private const int Narrow = 390;

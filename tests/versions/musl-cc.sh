@@ -5,7 +5,9 @@
 #
 #   tests/versions/musl-cc.sh [arguments of gcc]      QUORUM_MUSL_RELEASE names another release than trixie
 set -euo pipefail
-root=$("$(dirname "$0")/make-root.sh" "${QUORUM_MUSL_RELEASE:-trixie}")
+# CI needs trixie with Pacemaker anyway, and each root directory takes a minute to make.
+read -ra release <<<"${QUORUM_MUSL_RELEASE:-trixie pacemaker}"
+root=$("$(dirname "$0")/make-root.sh" "${release[@]}")
 musl=$(uname -m)-linux-musl
 library=$root/usr/lib/$musl
 exec gcc -static -nostdlib -nostdinc \

@@ -49,6 +49,7 @@ public sealed class ExplanationClusterTests : CorosyncFixture
     public Task TellTotalAsync() => TestContext.Progress.WriteLineAsync($"explanations on real clusters: {Total}");
 
     [TestCaseSource(nameof(Configurations))]
+    [Category(Lane.Rare)]
     public async Task What_an_explanation_claims_is_what_corosync_does(string votes, string quorum)
     {
         bool hasDevice = quorum.Contains(Algorithm, StringComparison.Ordinal);

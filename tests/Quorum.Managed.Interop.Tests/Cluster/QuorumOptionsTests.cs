@@ -11,7 +11,7 @@ namespace Quorum.Managed.Interop.Tests.Cluster;
 /// votequorum tells the same on each node: votes, expected votes, quorum and flags.
 /// </summary>
 [Parallelizable(ParallelScope.Children)]
-[Category(Lane.Votes)]
+[Category(Lane.Votes), Category(Lane.Rare)]
 public sealed class QuorumOptionsTests : CorosyncFixture
 {
     private const string Lms = "last_man_standing: 1; last_man_standing_window: 300";

@@ -53,7 +53,7 @@ internal static class QuorumCli
                 && Parse(ours.Item1.Output).GetProperty("ringId").GetString() == tool.RingId);
 
     /// <summary>
-    /// What <c>status --json</c> tells with all details. It gives them half a second, which can be too short on a busy
+    /// What <c>status --json</c> tells with all details. It gives them two seconds, which can be too short on a busy
     /// machine, and leaves out what is late.
     /// </summary>
     public static async Task<CommandResult> StatusAsync(CorosyncNode node, bool hasVotes = true)

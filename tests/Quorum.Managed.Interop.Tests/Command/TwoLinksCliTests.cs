@@ -10,7 +10,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// status, nodes, links, map and what follows changes, beside corosync's own tools on the daemons of a knet cluster
 /// with two interfaces and two links, through all that happens to one.
 /// </summary>
-[Category(Lane.Commands)]
+[Category(Lane.Commands), Category(Lane.Rare)]
 public sealed partial class TwoLinksCliTests : CorosyncFixture
 {
     private static readonly CorosyncClusterOptions TwoLinks = new()

@@ -34,6 +34,7 @@ public sealed class ContainerPagesTests : CorosyncFixture
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Sample_runs_its_service_with_quorum_and_stops_it_without()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });

@@ -35,8 +35,10 @@ public sealed class PodmanSocketFileTests : CorosyncFixture
         Assert.That(again.ExitCode, Is.Zero, again.Error);
     }
 
-    [Test]
-    public async Task Every_image_reaches_the_daemon_by_the_directory_of_its_sockets([Values] PodmanImage image)
+    [TestCase(PodmanImage.Static)]
+    [TestCase(PodmanImage.Dotnet, Category = Lane.Rare)]
+    [TestCase(PodmanImage.Musl, Category = Lane.Rare)]
+    public async Task Every_image_reaches_the_daemon_by_the_directory_of_its_sockets(PodmanImage image)
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(
             new() { FileSystemSockets = true, Ipc = ClusterIpc.SharedMemory });

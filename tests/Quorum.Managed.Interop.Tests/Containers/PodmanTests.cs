@@ -35,15 +35,13 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
     private CorosyncCluster _cluster = null!;
     private Podman _podman = null!;
 
-    // .NET takes seconds to start in a container, so CI gives those images only the plainest and the strictest setting.
+    // CI takes only the static binary, because the other images take long to make or to start.
     private static IEnumerable<TestCaseData> Rows =>
         from image in Enum.GetValues<PodmanImage>()
         from setting in Settings
         let row = new TestCaseData(image, setting.Row, setting.Container, setting.Options).SetArgDisplayNames(
             image.ToString(), setting.Row)
-        select image is PodmanImage.Dotnet or PodmanImage.Musl && setting.Row is not ("a" or "e-f")
-            ? row.SetCategory(Lane.Rare)
-            : row;
+        select image == PodmanImage.Static ? row : row.SetCategory(Lane.Rare);
 
     [OneTimeSetUp]
     public async Task StartAsync()

@@ -82,6 +82,7 @@ public sealed class StaticFileTests : CorosyncFixture
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task A_thousand_simulators_serve_their_first_clients()
     {
         string file = await StaticFile.PathAsync();

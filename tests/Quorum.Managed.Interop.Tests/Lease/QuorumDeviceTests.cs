@@ -24,8 +24,8 @@ public sealed class QuorumDeviceTests : CorosyncFixture
         get
         {
             yield return new TestCaseData(DeviceFault.Isolated, ClusterTransport.Udpu);
-            yield return new TestCaseData(DeviceFault.DeviceHung, ClusterTransport.Knet);
-            yield return new TestCaseData(DeviceFault.ArbiterKilled, ClusterTransport.Udpu);
+            yield return new TestCaseData(DeviceFault.DeviceHung, ClusterTransport.Knet).SetCategory(Lane.Rare);
+            yield return new TestCaseData(DeviceFault.ArbiterKilled, ClusterTransport.Udpu).SetCategory(Lane.Rare);
             if (LeaseSettings.IsLong)
             {
                 yield return new TestCaseData(DeviceFault.None, ClusterTransport.Udpu);

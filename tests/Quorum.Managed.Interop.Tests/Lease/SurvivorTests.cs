@@ -7,7 +7,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// <remarks>
 /// QUORUM_WAKEUPS is the number of rounds; each has six events. QUORUM_SECONDS is how long nothing happens.
 /// </remarks>
-[Category(Lane.Leases)]
+[Category(Lane.Leases), Category(Lane.Rare)]
 public sealed class SurvivorTests : CorosyncFixture
 {
     private static readonly int Rounds = TestSupport.Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);

@@ -8,7 +8,7 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 /// The long form is tests/pacemaker/faults.py with PACEMAKER_LIBQUORUM.
 /// </summary>
 [Category("Corosync")]
-[Category(Lane.Libquorum)]
+[Category(Lane.Libquorum), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class LibquorumPacemakerTests
 {

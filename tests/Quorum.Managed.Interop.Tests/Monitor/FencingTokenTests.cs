@@ -13,7 +13,7 @@ public sealed class FencingTokenTests : CorosyncFixture
     private readonly List<(int Node, ulong Token, NodeList Members)> _seen = [];
 
     [TestCase(3)]
-    [TestCase(5)]
+    [TestCase(5, Category = Lane.Rare)]
     public async Task Tokens_of_two_sides_are_never_equal_and_the_later_side_has_the_higher_one(int nodes)
     {
         _seen.Clear();

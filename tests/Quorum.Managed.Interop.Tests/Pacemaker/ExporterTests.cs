@@ -11,7 +11,7 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// left out here.
 /// </summary>
 [Category("Corosync")]
-[Category(Lane.Gateways)]
+[Category(Lane.Gateways), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed partial class ExporterTests
 {

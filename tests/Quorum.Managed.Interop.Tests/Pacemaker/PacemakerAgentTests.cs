@@ -8,7 +8,7 @@ namespace Quorum.Managed.Interop.Tests.Pacemaker;
 /// </summary>
 [Category("Corosync")]
 [NonParallelizable]
-[Category(Lane.Patient)]
+[Category(Lane.Patient), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "Their root directories have no Pacemaker.")]
 public sealed class PacemakerAgentTests
 {

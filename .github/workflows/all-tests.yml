@@ -1,0 +1,26 @@
+# The tests that take too long for each change. See CONTRIBUTING.md: this has never run.
+name: All tests
+on:
+  schedule:
+    - cron: '47 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
+      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash tests/run.sh --all
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: tests
+          path: artifacts/tests
