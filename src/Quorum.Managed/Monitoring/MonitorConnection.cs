@@ -137,17 +137,19 @@ internal sealed class MonitorConnection : IMonitorConnection
     public ValueTask WaitForNotificationAsync(CancellationToken cancellationToken) =>
         _connection.WaitForEventAsync(cancellationToken);
 
-    public async ValueTask TrackStartAsync(CancellationToken cancellationToken) => _ = await MeasureAsync(
+    public async ValueTask TrackStartAsync(CancellationToken end) => _ = await QuorumTelemetry.MeasureAsync(
+        _monitor,
         "trackstart",
+        _connection,
         static async (connection, token) =>
         {
             await connection.TrackStartAsync(TrackFlags.Changes, token).ConfigureAwait(false);
             return true;
         },
-        cancellationToken).ConfigureAwait(false);
+        end).ConfigureAwait(false);
 
-    public ValueTask<bool> GetQuorateAsync(CancellationToken cancellationToken) =>
-        MeasureAsync("getquorate", static (connection, token) => connection.GetQuorateAsync(token), cancellationToken);
+    public ValueTask<bool> GetQuorateAsync(CancellationToken end) => QuorumTelemetry.MeasureAsync(
+        _monitor, "getquorate", _connection, static (connection, token) => connection.GetQuorateAsync(token), end);
 
     public async ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken)
     {
@@ -177,8 +179,4 @@ internal sealed class MonitorConnection : IMonitorConnection
         _records.Dispose();
         return _connection.DisposeAsync();
     }
-
-    private ValueTask<bool> MeasureAsync(
-        string operation, Func<QuorumConnection, CancellationToken, ValueTask<bool>> request, CancellationToken token) =>
-        QuorumTelemetry.MeasureAsync(_monitor, operation, _connection, request, token);
 }
