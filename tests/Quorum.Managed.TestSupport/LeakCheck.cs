@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 
 namespace Quorum.Managed.TestSupport;
 
@@ -9,6 +10,8 @@ namespace Quorum.Managed.TestSupport;
 public sealed class LeakCheck
 {
     private const string SharedMemoryDirectory = "/dev/shm";
+
+    private static readonly Lazy<Type> SocketWatcher = new(StartSocketWatcher);
 
     private LeakCheck(IReadOnlySet<string> sharedMemory, IReadOnlyDictionary<int, string> descriptors)
     {
@@ -25,6 +28,7 @@ public sealed class LeakCheck
     /// <summary>Takes a snapshot; with daemons given, only of their entries in /dev/shm.</summary>
     public static LeakCheck Take(IEnumerable<int>? daemonPids = null)
     {
+        _ = SocketWatcher.Value;
         string[]? prefixes = daemonPids is null
             ? null
             : [.. daemonPids.SelectMany(pid => new[] { Text($"qb-{pid}-"), Text($"qb-corosync-{pid}-") })];
@@ -54,6 +58,18 @@ public sealed class LeakCheck
         .. SharedMemory.Except(before.SharedMemory, StringComparer.Ordinal).Select(name => "shm " + name),
         .. Descriptors.Except(before.Descriptors).Select(entry => Text($"fd {entry.Key} -> {entry.Value}")),
     ];
+
+    // The library opens one epoll descriptor for the whole process, when an awaited call first has to wait. No warm-up
+    // is sure to cause that, because the daemon may answer each of its calls at once.
+    private static Type StartSocketWatcher()
+    {
+        Type watcher = Type.GetType("Quorum.Managed.Ipc.Interop.SocketWatcher, Quorum.Managed.Ipc", true)!;
+        using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        int descriptor = (int)socket.Handle;
+        _ = watcher.GetMethod("WhenReadable")!.Invoke(null, [descriptor, descriptor]);
+        _ = watcher.GetMethod("End")!.Invoke(null, [descriptor]);
+        return watcher;
+    }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
