@@ -48,7 +48,7 @@ else
     order=(make_command Interop/{Leaders,Scenarios,Leases,Patient} Interop Architecture Cli/Slow Interop/StaticBinary)
     [[ $mode == full ]] || order+=(Interop/Forecasts@trixie-pacemaker)
     [[ $mode != all ]] || order+=(make_gateway Architecture/{NativeAot,Site} {Cli,Gateway}/Dotnet@dotnet)
-    order+=(Interop/{Forecasts,Votes,Gateways,Commands,Libquorum} Gateway Testing Cli Ipc)
+    order+=(Interop/{Forecasts,Votes,Gateways,Commands,Libquorum} Testing Gateway Ipc Cli)
     [[ $mode == full ]] || order+=(Interop/Sockets@socket)
     add_other_projects $solution
     [[ $mode != all ]] || order+=(

@@ -6,6 +6,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>The shipped alert and dashboard in a real Prometheus (Debian: prometheus) that scrapes two nodes.</summary>
+[Category(Lane.Rare)]
 public sealed partial class AlertTests : SimulatedFixture
 {
     [OneTimeSetUp]

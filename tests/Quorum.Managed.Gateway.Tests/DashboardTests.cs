@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>What is written about the metrics, beside what a gateway serves.</summary>
+[Category(Lane.Rare)]
 public sealed partial class DashboardTests : SimulatedFixture
 {
     [Test]

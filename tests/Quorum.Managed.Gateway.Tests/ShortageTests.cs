@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>Clients that take all that they can get, and a .NET that is replaced under the running gateway.</summary>
+[Category(Lane.Rare)]
 public sealed class ShortageTests : SimulatedFixture
 {
     private static readonly string[] Paths = ["/livez", "/readyz", "/status", "/metrics", "/"];

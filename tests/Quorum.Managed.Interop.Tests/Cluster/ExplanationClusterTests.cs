@@ -12,7 +12,7 @@ namespace Quorum.Managed.Interop.Tests.Cluster;
 /// QUORUM_FORECASTS is the number of sets for each configuration. QUORUM_FORECAST_SEED repeats a run.
 /// </remarks>
 [Parallelizable(ParallelScope.Children)]
-[Category(Lane.Votes)]
+[Category(Lane.Votes), Category(Lane.Rare)]
 public sealed class ExplanationClusterTests : CorosyncFixture
 {
     private const string Lms = "last_man_standing: 1; last_man_standing_window: 600";
@@ -49,7 +49,6 @@ public sealed class ExplanationClusterTests : CorosyncFixture
     public Task TellTotalAsync() => TestContext.Progress.WriteLineAsync($"explanations on real clusters: {Total}");
 
     [TestCaseSource(nameof(Configurations))]
-    [Category(Lane.Rare)]
     public async Task What_an_explanation_claims_is_what_corosync_does(string votes, string quorum)
     {
         bool hasDevice = quorum.Contains(Algorithm, StringComparison.Ordinal);

@@ -19,6 +19,7 @@ public sealed partial class GatewayTests : CorosyncFixture
     public void DeleteFolder() => Directory.Delete(_folder, recursive: true);
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Rings_and_votes_of_a_transport_that_tests_no_links_are_right_through_a_partition()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
@@ -66,6 +67,7 @@ public sealed partial class GatewayTests : CorosyncFixture
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task One_cut_link_of_two_is_one_ring_error_as_cfgtool_has_it()
     {
         CorosyncClusterOptions options = new() { Nodes = 3, SecondLink = true };
@@ -127,6 +129,7 @@ public sealed partial class GatewayTests : CorosyncFixture
 
     // corosync.conf may name any of eight links.
     [Test]
+    [Category(Lane.Rare)]
     public async Task Rings_have_the_addresses_of_cfgtool_when_a_number_is_left_out()
     {
         CorosyncClusterOptions options = new() { Nodes = 2, SecondLink = true };

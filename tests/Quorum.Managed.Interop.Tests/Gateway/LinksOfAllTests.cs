@@ -7,7 +7,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>quorum links --all, with real gateways in the nodes of a cluster.</summary>
-[Category(Lane.Gateways)]
+[Category(Lane.Gateways), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed partial class LinksOfAllTests : CorosyncFixture
 {

@@ -4,7 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The labels and votes that ha_cluster_exporter 1.3.1 gave on such a cluster.</summary>
-[Category(Lane.Gateways)]
+[Category(Lane.Gateways), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "The gateway reaches corosync only through the library.")]
 public sealed class NamelessNodesTests : CorosyncFixture
 {
