@@ -389,7 +389,7 @@ def two_resources(node):
     # The change may be under way, or over.
     time.sleep(random.choice((0, 1, 3, 15)))
     # The switch takes longer than the first node's delay, so two nodes fence each other, 2 s apart. If nobody leads at
-    # the cut, a busy Pacemaker starts no leader in these 2 s. Afterwards neither node has quorum until the cut is healed.
+    # the cut, a busy Pacemaker starts no leader in these 2 s. Then neither node has quorum until the cut is healed.
     before = fencings()
     led = cut_slow_fencing(leader() or node) or NODES == fencings() - before == 2
     time.sleep(12)
