@@ -25,6 +25,12 @@ public sealed class FrozenClientTests : CorosyncFixture
     private readonly List<double> _connects = [];
     private int _retries;
 
+    // The lanes of several releases run this fixture at the same time, so each compiles a file of its own.
+    private readonly string _step = Path.Combine(Path.GetTempPath(), $"quorum-step-{Guid.NewGuid():N}");
+
+    [TearDown]
+    public void DeleteProgram() => File.Delete(_step);
+
     [TestCase(ClusterIpc.SharedMemory, "SharedMemoryTransport__TrySend")]
     [TestCase(ClusterIpc.Socket, "SocketTransport__TrySend")]
     public async Task The_daemon_answers_others_while_a_client_is_stopped_inside_of_a_send(ClusterIpc ipc, string send)
@@ -32,8 +38,7 @@ public sealed class FrozenClientTests : CorosyncFixture
         bool able = RuntimeInformation.ProcessArchitecture == Architecture.X64;
         Requirement.Check(able ? null : "step.c knows the registers of x86-64 only", Assert.Ignore, Assert.Fail);
         string program = await StaticFile.PathAsync();
-        string? step = NativeProgram.Compile(
-            ["gcc"], "step.c", Path.Combine(TestContext.CurrentContext.WorkDirectory, "step"), out string? whyNot);
+        string? step = NativeProgram.Compile(["gcc"], "step.c", _step, out string? whyNot);
         Requirement.Check(whyNot, Assert.Ignore, Assert.Fail);
         string[] start = [step!, StaticFile.Symbols, send];
         string[] status = [program, "status"];
