@@ -533,6 +533,20 @@ def online():
     return all(re.search(rf"Online: .* node{k} |Node node{k}: standby$", view, re.M) for k in nodes for view in views)
 
 
+def is_switching():
+    """Whether the power switch still works on a request. It has a child process for each."""
+    with open(STATE + "/switch/pid", encoding="ascii") as file:
+        pid = file.read().split()[0]
+    with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
+        return bool(file.read().strip())
+
+
+def stays_online():
+    """A slow switch can end a node that has joined again meanwhile. A program that was started there would end too."""
+    before = fencings()
+    return online() and not is_switching() and fencings() == before
+
+
 def mend_peers():
     for k in range(1, NODES + 1):
         start_peer(k)
@@ -551,7 +565,7 @@ def mend():
     # A node whose daemons have ended needs a new start. When nodes that were fenced meet in the middle of their start,
     # Pacemaker can also end, or leave one of them pending and start nothing.
     tries = iter(range(5))
-    while not until(online, 30) and next(tries, None) is not None:
+    while not until(stays_online, 30) and next(tries, None) is not None:
         views = "".join(on(k, "crm_mon -1", limit=10) for k in range(1, NODES + 1))
         for k in range(1, NODES + 1):
             if f"Node node{k}: pending" in views or not on(k, "pidof pacemakerd").strip().isdigit():
