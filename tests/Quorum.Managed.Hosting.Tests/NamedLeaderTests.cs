@@ -113,8 +113,11 @@ public sealed class NamedLeaderTests
         await Wait.UntilAsync(() => IsRefused("without Pacemaker"), "the reason");
         Assert.That(Election.Current, Is.Null);
 
+        // The candidate may have led, and a term can outlast its process by 2 s.
+        long gone = TimeProvider.System.GetTimestamp();
         await candidate.DisposeAsync();
         _ = await Service.NextAsync();
+        Assert.That(TimeProvider.System.GetElapsedTime(gone), Is.GreaterThan(TimeSpan.FromSeconds(2)));
         Assert.That(Election.Error, Is.Null);
     }
 

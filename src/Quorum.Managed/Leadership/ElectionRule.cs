@@ -34,15 +34,15 @@ internal sealed class ElectionRule(ElectionClock clock)
     // Whoever reads End reads the clock after it, and so finds a little less than Longest.
     public static readonly TimeSpan MostLeft = Longest - TimeSpan.FromMilliseconds(1);
 
+    // Clocks run at different rates.
+    public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
+
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     // A claim and the messages that confirm it take some rounds of the token. They may do so while this process still
     // waits for others that have ended.
     private static readonly TimeSpan ToBeElected = TimeSpan.FromMilliseconds(500);
-
-    // Clocks run at different rates.
-    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
     // The claim, or a later message of the same ring, and two more.
     private const int EnoughReturned = 3;
