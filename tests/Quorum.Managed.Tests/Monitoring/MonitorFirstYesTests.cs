@@ -17,6 +17,25 @@ public sealed class MonitorFirstYesTests : MonitorFixture
         Assert.That((first.IsExclusive, first.FencingToken), Is.EqualTo(((bool?)true, (ulong?)Ring.Sequence)));
     }
 
+    // The process was suspended just before it asked, and the ring has changed meanwhile.
+    [Test]
+    public async Task Answer_does_not_confirm_a_ring_whose_end_was_reported_before_it()
+    {
+        await MakeQuorateAsync();
+        DateTimeOffset? confirmed = Monitor.Current.LastConfirmed;
+        TaskCompletionSource<QuorumSnapshot> atNextQuestion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Daemon.Asked = () =>
+        {
+            Daemon.Say(true, new(Ring.NodeId, Ring.Sequence + 4), All);
+            Daemon.Asked = () => atNextQuestion.TrySetResult(Monitor.Current);
+        };
+
+        await PassAsync(TimeSpan.FromSeconds(0.5));
+
+        QuorumSnapshot seen = await atNextQuestion.Task.WaitAsync(Bound);
+        Assert.That((seen.RingId, seen.IsChanging, seen.LastConfirmed), Is.EqualTo((Ring, true, confirmed)));
+    }
+
     // A monitor that is started while a request is served outlives that request.
     [Test]
     public async Task The_monitor_keeps_nothing_of_the_context_of_its_starter()

@@ -46,6 +46,9 @@ internal sealed class FakeDaemon
     // A reading of the votes takes until this completes.
     public Task VotesListed { get; set; } = Task.CompletedTask;
 
+    // Runs in the monitor's thread, before each answer.
+    public Action? Asked { get; set; }
+
     public int VoteReadings { get; private set; }
 
     public int Connects { get; private set; }
@@ -180,6 +183,7 @@ internal sealed class FakeDaemon
         public async ValueTask<bool> GetQuorateAsync(CancellationToken cancellationToken)
         {
             _ = options;
+            daemon.Asked?.Invoke();
             if (daemon._hang is { } hang)
             {
                 await hang.Task.WaitAsync(cancellationToken);
