@@ -19,7 +19,7 @@ internal sealed class ProcessEnd
     private readonly TimeSpan _exitDelay;
     private readonly string _reason;
     private readonly Moment? _shutdownEnds;
-    private readonly ITimer _timer;
+    private readonly IExpiryTimer _timer;
     private Moment? _tooLateSince;
 
     // Begins to watch.
@@ -63,7 +63,7 @@ internal sealed class ProcessEnd
         }
         else
         {
-            _ = _timer.Change(Interval, Timeout.InfiniteTimeSpan);
+            _timer.SetTo(now + Interval);
         }
     }
 }

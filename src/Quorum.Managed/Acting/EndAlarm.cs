@@ -13,7 +13,7 @@ internal sealed class EndAlarm : IDisposable
     [SuppressMessage(
         "Usage", "CA2213", Justification = "The thread that cancels it may still use it. It then owns nothing.")]
     private readonly CancellationTokenSource _due = new();
-    private readonly ITimer _timer;
+    private readonly IExpiryTimer _timer;
 
     public EndAlarm(IActingPeriod period, TimeProvider time, TimeSpan grace, Action<Exception>? unobservedError)
     {
@@ -27,18 +27,13 @@ internal sealed class EndAlarm : IDisposable
 
     public CancellationToken Token => _due.Token;
 
-    // Returns for how long work may still run before it must be cancelled; null for a period without an end. The end
-    // is read before the time: if this process is suspended in between, too little is left, never too much.
-    public static TimeSpan? RenewAndGetTimeLeft(IActingPeriod period, TimeProvider time, TimeSpan grace) =>
-        period.RenewEnd() is { } end ? end - time.Now() - grace : null;
-
     public void Dispose() => _timer.Dispose();
 
     private void Check()
     {
-        if (RenewAndGetTimeLeft(_period, _time, _grace) is { } left && left > TimeSpan.Zero)
+        if (_period.RenewEnd() - _grace is { } due && _time.Now() < due)
         {
-            _timer.Change(left, Timeout.InfiniteTimeSpan);
+            _timer.SetTo(due);
         }
         else
         {

@@ -19,7 +19,7 @@ internal static class ExpiryThread
 
     // expire runs on this thread. If the user has given the clock, expire also runs as a timer of that clock, and both
     // can run at once. It must not block and not throw.
-    public static ITimer Create(TimeProvider time, Action expire)
+    public static IExpiryTimer Create(TimeProvider time, Action expire)
     {
         ExpiryTimer timer = new(time, expire);
         lock (Gate)
@@ -67,7 +67,7 @@ internal static class ExpiryThread
 
     // A clock of the user's needs two timers. If a test moves the clock, its own timer must run at once. If it follows
     // real time, its own timer waits for the pool. So this thread steps in when both clocks say that the time has passed.
-    private sealed class ExpiryTimer(TimeProvider time, Action expire) : ITimer
+    private sealed class ExpiryTimer(TimeProvider time, Action expire) : IExpiryTimer
     {
         private readonly Lock _gate = new();
         private readonly TimeProvider _realTime = time as MonitorClock ?? TimeProvider.System;
@@ -114,15 +114,18 @@ internal static class ExpiryThread
             return TimeSpan.Zero;
         }
 
-        public bool Change(TimeSpan dueTime, TimeSpan period)
+        public void SetTo(Moment due)
         {
-            Arm(dueTime < TimeSpan.Zero ? null : (time.Now() + dueTime, _realTime.Now() + dueTime));
-            if (dueTime >= TimeSpan.Zero && dueTime < LongestWait)
+            // In this order, a suspension between the readings makes the moment in real time early, and never late.
+            Moment realNow = _realTime.Now();
+            TimeSpan left = due - time.Now() is { Ticks: > 0 } positive ? positive : TimeSpan.Zero;
+            Arm((due, realNow + left));
+            if (left < LongestWait)
             {
                 Changed.Set();
             }
 
-            return _timerOfClock?.Change(dueTime, period) ?? true;
+            _ = _timerOfClock?.Change(left, Timeout.InfiniteTimeSpan);
         }
 
         public void Dispose()
@@ -135,12 +138,6 @@ internal static class ExpiryThread
             }
 
             Changed.Set();
-        }
-
-        public ValueTask DisposeAsync()
-        {
-            Dispose();
-            return ValueTask.CompletedTask;
         }
 
         private void Arm((Moment, Moment)? due)
