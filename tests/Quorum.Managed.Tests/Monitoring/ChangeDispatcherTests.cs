@@ -1,0 +1,33 @@
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+public sealed class ChangeDispatcherTests
+{
+    [Test]
+    public async Task Handler_that_is_far_behind_gets_the_newest_changes_in_their_order()
+    {
+        TaskCompletionSource entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource last = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using ManualResetEventSlim released = new();
+        List<int> raised = [];
+        ChangeDispatcher<object> dispatcher = new(change =>
+        {
+            entered.TrySetResult();
+            released.Wait();
+            raised.Add((int)change);
+            _ = change is 2000 && last.TrySetResult();
+        });
+
+        dispatcher.Post(0);
+        await Wait.ForAsync(entered.Task);
+        foreach (int change in Enumerable.Range(1, 2000))
+        {
+            dispatcher.Post(change);
+        }
+
+        released.Set();
+        await Wait.ForAsync(last.Task);
+        Assert.That(raised, Is.EqualTo(Enumerable.Range(2000 - 1023, 1024).Prepend(0)));
+    }
+}
