@@ -110,7 +110,7 @@ internal sealed partial class Checker
             return;
         }
 
-        (Moment at, string why) = LossOf(exec.Client, command.Source, command.BeganAt);
+        (Moment at, string why) = LossOf(exec.Client, command.Source, command.BeganAt, command.Token, command.Group);
         Require(
             !HadTime(Moment.Later(exec.AwakeSince, command.BeganAt), at, Now), $"{command} runs on, although {why}");
     }

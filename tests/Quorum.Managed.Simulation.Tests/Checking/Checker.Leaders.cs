@@ -45,6 +45,20 @@ internal sealed partial class Checker
         }
     }
 
+    // The answer of GetLeadersAsync.
+    public void Listed(UserProcess process, Moment asked, IReadOnlyDictionary<string, LeaderInfo?> leaders)
+    {
+        if (IsCalmSince(process, asked) && IsWell && Moment.Later(_changedAt, _lastTermBeganAt) < asked - Slack
+            && Leader is { } leader && process.Node.Daemon!.Totem.Ring == leader.Node.Daemon?.Totem.Ring
+            && process.Node.Daemon.Totem.Ring.WholeAt > asked - Slack)
+        {
+            Require(
+                leaders.GetValueOrDefault(UserProcess.ElectionName)?.NodeId.Value == leader.Node.Id
+                    && (world.Setup.HasTwoElections || (leaders.Count == 1 && Now - asked < Slack * 4)),
+                $"{process} asks who leads while all is well, and does not get just {leader} at once");
+        }
+    }
+
     public void SecondTermEnds(UserProcess process) =>
         _secondTerm = _secondTerm?.Process == process && !process.IsDead ? null : _secondTerm;
 
@@ -88,7 +102,7 @@ internal sealed partial class Checker
                 $"the term of {process} is renewed after the end of its connection");
             Require(
                 time > stint.Job.LeastGrace - Slack || stint.Lost.IsCancellationRequested
-                    || !HadTime(process.AwakeSince, stint.BeganAt, asked) || Now - asked > Slack,
+                    || !HadTime(process.Expiry.OnTimeSince, stint.BeganAt, asked) || Now - asked > Slack,
                 $"{stint} has only {time} left, which is less than its grace, and was not told to stop");
             if (until <= Now)
             {
@@ -110,13 +124,19 @@ internal sealed partial class Checker
     }
 
     // LeaderElection.Current is the term of work that runs, for as long as that has time left.
-    private static void CheckCurrent(UserProcess process)
+    private void CheckCurrent(UserProcess process)
     {
+        Moment asked = Now;
         Stint? before = process.Jobs.Find(static job => job is { Leads: true, Running: not null })?.Running;
         Leadership? current = process.Election?.Current;
         Require(
             current is not null || before is not { EndedAt: null } || before.Term!.Remaining == TimeSpan.Zero,
             $"{process} leads, and its election has no current term");
+        Require(
+            current?.ValidUntil is not { } until || process.Machine.WallClockSetAt >= asked
+                || (until - process.Machine.WallClock is var left
+                    && left <= LongestTerm && -left <= WithDrift(Now - asked)),
+            $"ValidUntil of the term of {process} is not its end");
     }
 
     // The latest end of an elected term.
@@ -143,7 +163,7 @@ internal sealed partial class Checker
             return;
         }
 
-        // A leader that Pacemaker chooses only looks whether the election's group is empty.
+        // A leader that Pacemaker chooses cannot wait for one that it has never seen. CheckToken has the other case.
         if (IsOverlooked(other.Group, stint.Source) || IsOverlooked(stint.Group, other.Source))
         {
             return;
@@ -155,7 +175,7 @@ internal sealed partial class Checker
             other.Source == LeaderSource.Pacemaker ? other.Process.IsDead : other.PromisedUntil <= Now,
             $"there are two leaders: {stint.Process} and {other.Process}");
         Require(
-            other.Process.IsDead || other.Process.AwakeSince > Now - other.Job.LeastGrace - Slack
+            other.Process.IsDead || other.Process.Expiry.OnTimeSince > Now - other.Job.LeastGrace - Slack
                 || other.ToldAt <= Now - other.Job.LeastGrace + Slack,
             $"{stint.Process} leads, and {other} has not had its grace");
     }
@@ -170,9 +190,17 @@ internal sealed partial class Checker
         }
 
         Story.Tell($"{process} leads, with token ..{token % 1_000_000:D6}");
+        Require(token < Strangers.MadeUpToken, $"{process} leads with a token that a stranger has made up");
+        Require(
+            !Cluster.AreTokensOfClock || (long)token < Machine.TrueWallClock.ToUnixTimeMilliseconds() + 10_000,
+            $"the token of {process} is ahead of all clocks");
         Require(token > floor, $"{process} leads with a token that the store has refused");
         if (source == LeaderSource.Pacemaker)
         {
+            Require(
+                !(client.CandidatesGoneAt + LongestTerm > Now),
+                $"{process} leads for Pacemaker while a candidate that it has seen can still have a term");
+
             // It may give the same token again to the same node.
             Require(
                 _lastTerm is not (var last, var before, LeaderSource.Pacemaker) || token > before
@@ -200,6 +228,10 @@ internal sealed partial class Checker
 
             // The last two messages of a node that is cut off can have reached nobody else.
             Require(client.MessagesBack >= 3, $"{process} leads before the others are sure to know its token");
+            Require(
+                process is not PlainProcess
+                    || process.FileErrors > 0 == (process.Machine.FileTrouble != FileTrouble.None),
+                $"{process} does not report that it cannot use the file of tokens");
             NoteWitnesses(process, token);
         }
 
@@ -210,7 +242,8 @@ internal sealed partial class Checker
     // A term begins only when the other candidates have got its claim. Its machine keeps the token in a file.
     private void NoteWitnesses(UserProcess leader, ulong token)
     {
-        _tokenOfMachine[leader.Machine] = Math.Max(TokenInFile(leader.Machine), token);
+        _tokenOfMachine[leader.Machine] =
+            leader.Machine.FileTrouble == FileTrouble.None ? Math.Max(TokenInFile(leader.Machine), token) : 0;
         foreach (Client client in world.Processes.Select(static process => process.ElectionClient))
         {
             if (leader.ElectionClient.ClaimAudience.Contains((client, client.Joins)))

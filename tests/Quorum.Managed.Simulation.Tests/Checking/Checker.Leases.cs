@@ -21,8 +21,13 @@ internal sealed partial class Checker
     {
         UserProcess process = session.Client.Process;
         Require(
-            session.Client.IsElection || process.MonitorOptions?.Assurance == QuorumAssurance.Leased,
+            session.Client != process.MonitorClient || process.MonitorOptions?.Assurance == QuorumAssurance.Leased,
             $"{process} joins a group without need");
+
+        if (session == session.Client.Candidate)
+        {
+            CheckCandidate(session.Client);
+        }
 
         // The last group can still be leaving.
         Require(
@@ -86,6 +91,7 @@ internal sealed partial class Checker
             end + LeaseMargin <= Moment.Later(byNew, byOld),
             $"the lease of {process} was renewed after a reload, by the timeouts before");
         CheckWait(lease);
+        CheckRingWait(client, options, snapshot);
         foreach (Lease other in _leases)
         {
             CheckApart(lease.Ring < other.Ring ? lease : other, lease.Ring < other.Ring ? other : lease);

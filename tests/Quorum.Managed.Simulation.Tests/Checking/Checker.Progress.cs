@@ -1,22 +1,25 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Simulation.Tests;
 
 // The promises that something happens, and in what time: a yes comes, work starts again, somebody leads, and a process
-// that is stopped ends. And that little else happens while all is well.
+// that is stopped ends.
 internal sealed partial class Checker
 {
-    // Of a leased monitor, and of an election with its lease, at corosync's default timing or a longer one.
-    private const int MostRequestsPerSecond = 20;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     // A leader that hangs keeps the lead for 5 s. The last leader gets half a second, and an attempt that fails one.
     private static readonly TimeSpan TimeToElect = TimeSpan.FromSeconds(7);
+
+    // For work to start, with its SettleTime or the pause of its program, and for a process to learn who leads.
+    private static readonly TimeSpan TimeToFollow = TimeSpan.FromSeconds(2);
 
     // A service that has failed is asked again after up to 5 s.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5.5);
 
     private Moment _changedAt;
     private (Node Leaving, Moment Until)? _noPause;
+    private (Moment ConnectedBy, Moment Until)? _noWait;
     private (UserProcess From, Moment By, string After)? _takeover;
 
     // Whether the last look found nothing missing.
@@ -32,6 +35,9 @@ internal sealed partial class Checker
     // docs/monitor.md: "A clean shutdown causes none."
     public void ExpectNoPause(Node leaving, TimeSpan time) => _noPause = (leaving, Now + time);
 
+    // docs/monitor.md: when a node dies, the others pause only until the new ring. Its return costs no time either.
+    public void ExpectNoWait(TimeSpan connectedWithin, TimeSpan time) => _noWait = (Now + connectedWithin, Now + time);
+
     // The last leader goes first, if it is still a candidate.
     public void ExpectSameLeader(UserProcess? leader) => Require(
         leader is not { IsDead: false, Jobs: [_, ..] } || leader.Jobs.Exists(static job => !job.Restarts)
@@ -46,9 +52,7 @@ internal sealed partial class Checker
         foreach (UserProcess process in world.Processes)
         {
             quietSince = Moment.Later(quietSince, process.WellSince);
-            Require(
-                process.Sessions.Count <= process.MostConnections,
-                $"{process} has too many connections: {string.Join(", ", process.Sessions)}");
+            CheckCosts(process);
             CheckPace(process.MonitorClient);
             CheckPace(process.ElectionClient);
         }
@@ -86,39 +90,37 @@ internal sealed partial class Checker
     // docs/monitor.md: "The first yes comes about 3 s after connecting, later if nodes are missing".
     private void CheckPace(Client client)
     {
-        (Moment since, int requests) = (QuietSince(client), client.Requests);
-        bool isCalm = client.Published is { Snapshot.IsQuorate: true } && IsCalm(client);
-        if (!isCalm || Now - client.Counted.Since > TimeSpan.FromSeconds(5))
-        {
-            // The node list is read every 10 s.
-            double most = (5 * MostRequestsPerSecond * world.Setup.Haste) + (10 * Cluster.Nodes.Length);
-            Require(
-                !isCalm || requests - client.Counted.Requests < most
-                    || _changedAt > client.Counted.Since || world.Setup.HasTwoElections,
-                $"{client.Process} sends {requests - client.Counted.Requests} requests in 5 s while all is well");
-            client.Counted = (Now, requests);
-        }
-
         if (client is not { Published: var (options, snapshot), IsConnected: true }
             || snapshot is { IsQuorate: true, IsChanging: false }
             || client.Process.Node.Daemon is not { HasSettled: true } daemon || TrueState(daemon) != QuorumState.Quorate
-            || !Cluster.Configuration.IsExclusive(daemon.Totem.Ring.Members))
+            || !Cluster.Configuration.IsExclusive(daemon.Totem.Ring.Members)
+            || (options.Assurance == QuorumAssurance.Leased && !Cluster.Configuration.AllowsLeases))
         {
             return;
         }
 
-        since = Moment.Later(since, daemon.TroubledUntil + LongestPause);
+        Moment since = Moment.Later(QuietSince(client), daemon.TroubledUntil + LongestPause);
         Timing longest = world.Setup.Longest;
         bool isWhole = daemon.Totem.Ring.Members == Cluster.Configuration.All
-            && client.FirstRing?.Ring == daemon.Totem.Ring;
+            && client.FirstRing == (daemon.Totem.Ring, false);
         TimeSpan limit = options.Assurance switch
         {
+            QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
+                && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld => TimeSpan.Zero,
             QuorumAssurance.Leased => TimeSpan.FromSeconds(1) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
             _ when options.RecoverySettleTime is { } settle => settle,
-            QuorumAssurance.Live when daemon.HasStalled || client.Process.Machine.Suspended > TimeSpan.Zero =>
+            QuorumAssurance.Live when daemon.HasStalled || Cluster.Configuration.IsOld
+                || client.Process.Machine.Suspended > TimeSpan.Zero =>
                 longest.Exclusion + TimeSpan.FromSeconds(1.5),
             _ => TimeSpan.FromSeconds(0.3),
         };
+
+        // docs/monitor.md: "Error says how long it stalled".
+        Require(
+            snapshot is not { UnknownReason: QuorumUnknownReason.Settling, Error: null }
+                || options is not { Assurance: QuorumAssurance.Live, RecoverySettleTime: null }
+                || Now - since < TimeSpan.FromSeconds(1),
+            $"{client.Process} does not say why it doubts corosync's yes");
 
         // Long timeouts can hide for seconds that the token has stopped.
         Moment until = options.Assurance == QuorumAssurance.Leased ? daemon.Totem.Ring.WholeAt : Now;
@@ -140,7 +142,12 @@ internal sealed partial class Checker
             // Until its daemon has settled, the library owes nothing. Other sides of a cut do not wait for that.
             if (process.Node.Daemon is not { HasSettled: false })
             {
-                missing = missing.Text is null ? (WhatIsMissing(process, quietSince), process) : missing;
+                string? text = WhatIsMissing(process, quietSince);
+                missing = missing.Text is null ? (text, process) : missing;
+                Require(
+                    text is null
+                        || !(process.Node.Daemon?.Totem.Ring.WholeAt - ReadySince(process, quietSince) > TimeToFollow),
+                    $"{process} has had all that it needs for {TimeToFollow}, and{text}");
             }
             else
             {
@@ -150,6 +157,36 @@ internal sealed partial class Checker
 
         _changedAt = Moment.Later(missing.Text is null ? null : missing.Of!.UnsettledAt, _changedAt);
         return missing;
+    }
+
+    // Since then its monitors have had their yes, the cluster has had its leader, and no pause after an error has run.
+    private Moment ReadySince(UserProcess process, Moment quietSince)
+    {
+        if (process.Node.Daemon is not { } daemon
+            || (world.Pacemaker.HasStarted && _lastTerm?.Source == LeaderSource.Election)
+            || (process.Monitor is not null && process.MonitorClient.Steady is null)
+            || (process.Election is not null && Leader is null && !world.Pacemaker.IsServedBy(process)))
+        {
+            return Now;
+        }
+
+        // A request for votes or names can time out while the process stands still.
+        bool follows = process.MonitorOptions is { IncludeVotes: true } or { IncludeNames: true };
+        Moment failed = Moment.Later(follows ? process.WellSince : null, daemon.TroubledUntil);
+
+        // It can be suspended before it takes note of a refusal.
+        failed = daemon.CmapRefusedUntil > process.ConnectedAt
+            ? Moment.Later(failed, process.AwakeSince + Daemon.TimeToForgetRefusal)
+            : failed;
+        Moment pausesEnd = Moment.Later(daemon.StartedAt, failed) + LongestPause;
+        Moment yes = Moment.Later(process.MonitorClient.Steady?.Since, _lastTermBeganAt);
+        Moment quiet = Moment.Later(quietSince, QuietSince(process.MonitorClient));
+
+        // A Pacemaker that was missing is looked for again after some seconds. exec's pause begins when exec runs.
+        quiet += process.Error is not null && world.Setup.PacemakerStart is not null ? TimeToNotice + LongestTerm
+            : process is ExecProcess exec && exec.AwakeSince > exec.Ended?.At ? exec.LongestPause
+            : TimeSpan.Zero;
+        return Moment.Later(Moment.Later(pausesEnd, yes), quiet);
     }
 
     private string? WhatIsMissing(UserProcess process, Moment quietSince)
@@ -162,7 +199,8 @@ internal sealed partial class Checker
             return wrong;
         }
 
-        if (mayAct && process.LacksWork)
+        if (mayAct && process.LacksWork
+            && (Cluster.Configuration.AllowsLeases || process.MonitorOptions!.Assurance != QuorumAssurance.Leased))
         {
             return " does not work";
         }
@@ -187,7 +225,7 @@ internal sealed partial class Checker
                 world.Setup.PacemakerStart is not null || client.Steady is not (_, var leasedSince)
                     || client.Candidate is not { Group: not null } candidate || Now - leasedSince < TimeToElect
                     || Now - candidate.JoinAskedAt < TimeToElect
-                    || Now - Moment.Later(quietSince, QuietSince(client)) < TimeToElect,
+                    || daemon!.Totem.Ring.WholeAt - Moment.Later(quietSince, QuietSince(client)) < TimeToElect,
                 $"{process} has had a lease for {Now - client.Steady?.Since}, and nobody leads");
             return " finds no leader";
         }
@@ -199,6 +237,7 @@ internal sealed partial class Checker
             : _lastTerm is (_, var token, LeaderSource.Election)
                 && Math.Max(process.ElectionClient.TokenHeard, process.TokenInFile) > token
                 ? " knows a higher token than the leader's"
+            : known.Election != process.Election.Name ? " names another election"
             : process.Error is { } error ? $" has an old error: {error.Message}"
             : null;
     }

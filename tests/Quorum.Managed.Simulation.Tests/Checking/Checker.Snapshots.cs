@@ -4,19 +4,27 @@ namespace Quorum.Managed.Simulation.Tests;
 // docs/monitor.md, "Snapshots" and "Why the state is Unknown".
 internal sealed partial class Checker
 {
-    public void Answered(UserProcess process, Moment asked, QuorumSnapshot answer)
+    public void Answered(UserProcess process, Moment asked, SingleAnswer single)
     {
-        Client client = process.QuestionClient;
+        (Client client, QuorumSnapshot answer) = (process.QuestionClient, single.Snapshot);
         Require(
             !answer.IsQuorate || answer.Basis == QuorumBasis.None || client.CurrentYesAskedAt > asked,
             $"{process} asks once, and gets a yes that is outdated");
         Require(
-            !IsCalmForQuestions(process) || answer.State == TrueState(process.Node.Daemon!),
+            !IsCalmSince(process, asked) || answer.State == TrueState(process.Node.Daemon!),
             $"{process} asks once while all is well, and gets {answer}");
+        Require(
+            !IsCalmSince(process, asked) || Now - asked < TimeSpan.FromSeconds(0.7),
+            $"{process} asks once while all is well, and waits for {Now - asked}");
+        Require(
+            !IsCalmSince(process, asked) || (single is { IsOfOlderRing: false, Facts.Newest: { } ring }
+                && NodeSet.Of(ring.Members) == process.Node.Daemon!.Totem.Ring.Members
+                && (ring.Id is null) == Cluster.Configuration.IsOld),
+            $"{process} asks once while all is well, and does not get the ring");
     }
 
-    public void QuestionFailed(UserProcess process, Exception error) => Require(
-        process.StoppingSince is not null || !IsCalmForQuestions(process),
+    public void QuestionFailed(UserProcess process, Moment asked, Exception error) => Require(
+        process.StoppingSince is not null || !IsCalmSince(process, asked),
         $"a question of {process} fails while all is well: {error.Message}");
 
     private static void CheckQuestions(UserProcess process) => Require(
@@ -24,11 +32,13 @@ internal sealed partial class Checker
             || Now < Moment.Later(process.WellSince, since) + WithDrift(Questions.Timeout) + Slack,
         $"a request of {process} has not ended at its timeout");
 
-    private bool IsCalmForQuestions(UserProcess process) =>
-        process.Node.Daemon is { IsSteady: true }
-        && Now - Moment.Later(Cluster.DisturbedUntil, process.WellSince)
-            > world.Setup.TimeToCalm + (Questions.Timeout * 2)
-        && process.Machine is { Suspended.Ticks: 0, WallClockSetAt.Ticks: 0 };
+    // Whether nothing has happened, from a little before the question until now, that could spoil its answer.
+    private bool IsCalmSince(UserProcess process, Moment asked) =>
+        process.Node.Daemon is { IsSteady: true } daemon && daemon.TroubledUntil < asked - Slack
+        && Moment.Later(Cluster.DisturbedUntil, process.WellSince) < asked - Slack && daemon.HasSettled
+        && Cluster.Network.IsWhole && daemon.Totem.Ring.LastGapAt(daemon.Node.Timing) < asked
+        && !(daemon.LastStall?.WokeAt > asked - WithDrift(world.Setup.Longest.Exclusion + LongestPause))
+        && process.Machine.Suspended == TimeSpan.Zero && !IsStallUndated(daemon);
 
     private QuorumState TrueState(Daemon daemon) =>
         Cluster.Configuration.Option == VoteOption.NoProvider ? QuorumState.Unknown
@@ -69,6 +79,54 @@ internal sealed partial class Checker
             isSame ? now.Version == last.Version || options.IncludeVotes || options.IncludeNames
                 : now.Version > last.Version,
             $"the version of {process} goes from {last.Version} to {now.Version}, for {last} and {now}");
+        CheckDetails(client, options, now, last);
+        CheckMembers(client, now, last);
+        CheckGap(client, options, now, last);
+    }
+
+    private void CheckDetails(Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        UserProcess process = client.Process;
+        TimeSpan age = new Moment(process.Machine.Uptime.Ticks) - now.ConfirmedAt;
+        Require(
+            now.ConfirmedAt == last.ConfirmedAt || IsAboutNow(process, now.LastConfirmed!.Value + age)
+                || process.Machine.WallClockSetAt > Now - WithDrift(age),
+            $"LastConfirmed of {process} is not the time of its question");
+        Require(
+            now.State == QuorumState.Unknown || age < options.MaxStaleness + WithDrift(Now - Scheduler.StepBeganAt),
+            $"{process} publishes {now}, which is stale");
+        Require(
+            now.Votes is null || now.Votes.Total == Cluster.Configuration.VotesOf(NodeSet.Of(now.Members))
+                || process.WellSince > Now - LongestPause || process.Node.Daemon?.TroubledUntil > Now - LongestPause,
+            $"{process} shows the votes of another ring");
+        Require(
+            now is not { IsQuorate: true, IsChanging: false, IsExclusive: null } || last.IsQuorate || options.AsksOnce
+                || Cluster.Configuration.Lack == Lack.NodeList
+                || process.Node.Daemon is not { HasStalled: false } daemon
+                || Moment.Later(daemon.TroubledUntil, process.WellSince) > process.ConnectedAt - LongestPause
+                || client.FirstRing?.Ring != daemon.Totem.Ring || client.FirstRing.Value.IsChanging,
+            $"the first yes of {process} does not say whether it is exclusive");
+        Require(
+            now.UnknownReason != QuorumUnknownReason.AwaitingDevice
+                || Cluster.Configuration.Option == VoteOption.Device,
+            $"{process} waits for a quorum device that does not exist");
+        Require(
+            now.UnknownReason != QuorumUnknownReason.Disconnected || now.Error is not null
+                || (last.UnknownReason is QuorumUnknownReason.NotStarted or QuorumUnknownReason.Disconnected
+                    && last.Error is null),
+            $"{process} is disconnected, and has no error");
+        Require(
+            now.UnknownReason is not (QuorumUnknownReason.LeaseExpired or QuorumUnknownReason.LeaseUnavailable
+                or QuorumUnknownReason.NotExclusive) || options.Assurance == QuorumAssurance.Leased,
+            $"{process} has no leases, and is {now.UnknownReason}");
+        Require(
+            now.UnknownReason != QuorumUnknownReason.LeaseExpired || !IsCalm(client),
+            $"the lease of {process} has expired while all is well");
+    }
+
+    private void CheckMembers(Client client, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        UserProcess process = client.Process;
         if (now.RingSequence != last.RingSequence)
         {
             NodeSet members = NodeSet.Of(now.Members);
@@ -83,6 +141,25 @@ internal sealed partial class Checker
                     || (NodeSet.Of(now.Joined).HasAll(members - NodeSet.Of(last.Members))
                         && NodeSet.Of(now.Left).HasAll(NodeSet.Of(last.Members) - members)),
                 $"{process} does not say who has joined and left between {last} and {now}");
+
+            // Only the rings between the two can add to that.
+            Ring[] between = [.. Cluster.Rings.Where(ring => ring.Sequence >= last.RingSequence
+                && ring.Sequence <= now.RingSequence && ring.Members.Has(process.Node.Id))];
+            Require(
+                between is not [var before, var after] || after.Sequence != now.RingSequence
+                    || before.Sequence != last.RingSequence || last.IsChanging || now.IsChanging
+                    || after.Origins.Any(origin => before.Members.Has(origin.Key) && origin.Value.Ring != before)
+                    || (NodeSet.Of(now.Joined), NodeSet.Of(now.Left))
+                        == (members - before.Members, before.Members - members)
+                    || client.FirstRing?.IsChanging == true,
+                $"{process} names too many nodes as joined or left between {last} and {now}");
+        }
+        else
+        {
+            Require(
+                (now.Joined, now.Left) == (last.Joined, last.Left) || last.IsChanging
+                    || client.FirstRing?.Ring.Sequence >= now.RingSequence,
+                $"{process} changes who has joined and left within one ring");
         }
     }
 
@@ -108,9 +185,13 @@ internal sealed partial class Checker
 
         Ring ring = daemon.Totem.Ring;
         bool isExclusive = Cluster.Configuration.IsExclusive(ring.Members);
+        bool hasNodeList = Cluster.Configuration.Lack != Lack.NodeList;
         (QuorumState state, QuorumUnknownReason reason) = TrueState(daemon) switch
         {
             QuorumState.Unknown => (QuorumState.Unknown, QuorumUnknownReason.NoQuorumProvider),
+            QuorumState.Quorate when options.Assurance == QuorumAssurance.Leased
+                && !Cluster.Configuration.AllowsLeases && (isExclusive || !hasNodeList) =>
+                (QuorumState.Unknown, QuorumUnknownReason.LeaseUnavailable),
             QuorumState.Quorate when options.Assurance == QuorumAssurance.Leased && !isExclusive =>
                 (QuorumState.Unknown, QuorumUnknownReason.NotExclusive),
             var plain => (plain, QuorumUnknownReason.None),
@@ -119,11 +200,13 @@ internal sealed partial class Checker
             : reason == QuorumUnknownReason.NoQuorumProvider ? null
             : raised.IsChanging || raised.RingSequence != ring.Sequence ? " has not heard of its ring"
             : raised.Error is not null == (state != QuorumState.Unknown) ? " has an old error, or lacks one"
-            : raised.IsQuorate && raised.IsExclusive != isExclusive && !daemon.HasRefusedCmap
+            : raised.IsQuorate && raised.IsExclusive != (hasNodeList ? isExclusive : null)
+                && !(daemon.CmapRefusedUntil > daemon.ReportedAt || daemon.CmapRefusedUntil > process.ConnectedAt)
                 ? " does not know whether it is exclusive"
             : options.IncludeVotes != (raised.Votes?.Total == Cluster.Configuration.VotesOf(ring.Members))
                 ? " is wrong about the votes"
-            : options.IncludeNames != (raised.Names?.Count == Cluster.Nodes.Length) ? " is wrong about the names"
+            : (options.IncludeNames && hasNodeList) != (raised.Names?.Count == Cluster.Nodes.Length
+                && raised.Names[new Protocol.NodeId(1)] == Cluster.FirstName) ? " is wrong about the names"
             : process.Watched is { } watched && watched.Version != raised.Version ? " watches, and misses a change"
             : null;
     }

@@ -7,7 +7,7 @@ internal sealed partial class Checker
     private static readonly TimeSpan ExitDelay = TimeSpan.FromSeconds(1);
 
     // LeaderElection.DisposeAsync waits this long at most.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(5);
 
     public bool MayAct(Stint stint) => stint.Job.Leads ? ReadTerm(stint) : ReadYes(stint.Process);
 
@@ -19,8 +19,13 @@ internal sealed partial class Checker
         Require(last is not { Ending: Ending.ClearlyFinished, HasCallEnded: false }, $"{stint} had finished");
         Require(last is not { HasCallEnded: false } || stint.Job.Restarts, $"{stint} starts again without Restart");
 
+        Require(stint.Term is null || stint.Term.Lost == stint.Lost, $"the term of {stint} has another token");
+
         // The library looks at the state in this same step.
         Moment looked = Scheduler.StepBeganAt;
+        Require(
+            stint.Process is not PlainProcess || !(stint.Process.StoppingSince < looked - Slack),
+            $"{stint} begins after its call was cancelled");
         Client client = stint.Client;
         bool isElected = stint.Job.Leads && world.Setup.PacemakerStart is null;
         Require(stint.Job.Leads || looked <= YesEnds(client), $"{stint} begins without a yes");
@@ -32,7 +37,7 @@ internal sealed partial class Checker
             stint.Job.Leads || WithDrift(Now - client.YesSince) >= stint.Job.QuorateOptions!.SettleTime
                 || client.YesSince >= looked,
             $"{stint} begins before its SettleTime is over");
-        stint.Lost.UnsafeRegister(_ => Told(stint), null);
+        stint.Lost.UnsafeRegister(_ => Cancelled(stint), null);
         Cluster.Note(Occasion.WorkBegins, stint.Process.Node);
     }
 
@@ -71,6 +76,22 @@ internal sealed partial class Checker
     public static void AskedTooMuch(UserProcess process, Task call) => Require(
         call.IsCanceled || call.Exception?.InnerException is InvalidOperationException,
         $"{process} asks for more time than a lease or a term has, and is not refused");
+
+    // Errors of the user's own code, and a file of tokens that cannot be used. Each is reported once.
+    public static void Unobserved(UserProcess process, Exception error)
+    {
+        if (error is IOException && process.Machine.FileTrouble != FileTrouble.None)
+        {
+            Require(process.FileErrors++ == 0 || process.World.Setup.HasTwoElections, $"{process} repeats: {error}");
+            return;
+        }
+
+        foreach (Exception one in error is AggregateException many ? many.Flatten().InnerExceptions : [error])
+        {
+            Require(one is WorkException { IsReported: false }, $"an error is unobserved: {error}");
+            (one as WorkException)?.IsReported = true;
+        }
+    }
 
     // RunWhileQuorateAsync, RunWhileLeaderAsync or a background service has returned or thrown.
     public void CallEnded(Job job, bool hasFinished, Exception? error)
@@ -114,17 +135,10 @@ internal sealed partial class Checker
     // The process may end now. If a connection closes while its join waits, corosync can keep a dead member forever.
     public static void Disposed(UserProcess process) => Require(
         !process.Sessions.Exists(static session =>
-            session is CpgSession { IsJoining: true } joining && Now - joining.JoinAskedAt < Patience - Slack)
-            || Now - process.StoppingSince > Patience - Slack
+            session is CpgSession { IsJoining: true } joining && Now - joining.JoinAskedAt < DisposeTimeout - Slack)
+            || Now - process.StoppingSince > DisposeTimeout - Slack
             || process.Jobs.Exists(static job => job.Last is { IsOverdue: true } or { EndedAt: null }),
         $"{process} has disposed its election while a join waits");
-
-    // The process has lived on for a while after that. Work that has outlived its grace keeps its term.
-    public void LivesOn(UserProcess process, Moment disposedAt) => Require(
-        process.Sessions.Count == 0 || QuietSince(process.MonitorClient) > disposedAt
-            || process.Node.Daemon!.Totem.Ring.WholeAt < disposedAt
-            || process.Jobs.Exists(job => job.Last is { } last && !(last.EndedAt <= disposedAt)),
-        $"{process} keeps a connection after its monitor and its election were disposed");
 
     // Runs in the process, several times a second.
     public void Audit(UserProcess process)
@@ -135,10 +149,15 @@ internal sealed partial class Checker
             {
                 CheckTold(stint);
                 CheckOverdue(stint);
+                CheckPresence(stint);
             }
         }
 
         CheckQuestions(process);
+        process.Thrown.RemoveAll(static error => error.IsReported);
+        Require(
+            process.Thrown.TrueForAll(error => !HadTime(process.WellSince, error.ThrownAt, Now)),
+            $"an error of the program of {process} is lost");
         if (process is ExecProcess { Command: { } command })
         {
             AuditCommand(command);
@@ -155,10 +174,14 @@ internal sealed partial class Checker
     private bool GivesWayToPacemaker(bool leads, LeaderSource? source) =>
         leads && source != LeaderSource.Pacemaker && world.Pacemaker.HasStarted;
 
-    private void Told(Stint stint)
+    private void Cancelled(Stint stint)
     {
         UserProcess process = stint.Process;
         stint.ToldAt = Now;
+        Require(
+            stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || process.StoppingSince is not null
+                || MayPause(stint.Client),
+            $"{stint} has finished, and its token is cancelled while all is well");
         if (stint.EndedAt is null)
         {
             Story.Tell($"{stint} is told to stop");
@@ -177,8 +200,8 @@ internal sealed partial class Checker
     {
         UserProcess process = stint.Process;
         (Moment At, string Why) loss = stint.Job.Leads && stint.Source is null
-            ? (Now + Patience, "")
-            : LossOf(stint.Client, stint.Source, stint.BeganAt);
+            ? (Now + DisposeTimeout, "")
+            : LossOf(stint.Client, stint.Source, stint.BeganAt, stint.Term?.FencingToken ?? 0, stint.Group);
 
         // After a suspension a new yes can come before anything has noticed that the last one was too old.
         stint.Loss = stint.ToldAt is null ? null : stint.Loss;
@@ -191,7 +214,7 @@ internal sealed partial class Checker
         // What finished work has left running hears of a loss too, but has no grace.
         bool stopsInTime = stint.EndedAt is null
             && (stint.Source == LeaderSource.Election || stint.Job.QuorateOptions is { Strict: true });
-        Moment runs = Moment.Later(process.AwakeSince, stint.BeganAt);
+        Moment runs = Moment.Later(process.Expiry.OnTimeSince, stint.BeganAt);
         Require(!HadTime(runs, loss.At, Now), $"{stint} is not told to stop, although {loss.Why}");
         Moment end = stint.Job.Leads ? TermEnds(stint.Client) : LeaseEnds(stint.Client, isRelied: true);
         Require(
@@ -205,14 +228,33 @@ internal sealed partial class Checker
             $"{stint} has ended, and its token is not cancelled");
     }
 
-    // When the work loses its right to act at the latest, by what is known now.
-    private (Moment At, string Why) LossOf(Client client, LeaderSource? source, Moment beganAt)
+    // When the work loses its right to act at the latest, by what is known now. group: that of an elected leader.
+    private (Moment At, string Why) LossOf(
+        Client client, LeaderSource? source, Moment beganAt, ulong token, Session? group)
     {
-        if (source == LeaderSource.Election)
+        (Moment At, string Why) loss = source == LeaderSource.Election
+            ? (TermEnds(client), "every lease of its node has ended, or no message has come back for 5 s")
+            : LossOfQuorum(client, source, beganAt);
+        Moment well = client.Process.WellSince;
+        if (group?.EndedAt is { } ended && Moment.Later(ended, well) < loss.At)
         {
-            return (TermEnds(client), "every lease of its node has ended, or no message has come back for 5 s");
+            loss = (Moment.Later(ended, well), "its connection to the candidates has ended");
         }
 
+        // Its loop can be waiting for corosync to take a message.
+        if (client.Outbid is var (higher, heardOn, at) && heardOn == group && higher > token
+            && ServedSince(client.Process) is { } served && Moment.Later(at, served) < loss.At)
+        {
+            loss = (Moment.Later(at, served), "it has heard of a higher token");
+        }
+
+        return source is { } chooser && PacemakerEnds(client.Process, chooser, token) is { } end && end < loss.At
+            ? (end, "Pacemaker does not let it lead")
+            : loss;
+    }
+
+    private (Moment At, string Why) LossOfQuorum(Client client, LeaderSource? source, Moment beganAt)
+    {
         // A no has to be read, which takes a thread of the pool. The end of a time does not.
         (Moment At, string Why) loss = (YesEnds(client), "corosync's last current yes is too old");
         if (client.RefusedAt > beganAt && Moment.Later(client.RefusedAt, client.Process.WellSince) is var read

@@ -14,9 +14,7 @@ internal sealed partial class Checker(World world)
 
     private Cluster Cluster => world.Cluster;
 
-    public void Unobserved(Exception error) => Require(error is WorkException, $"an error is unobserved: {error}");
-
-    public void Raised(UserProcess process, QuorumSnapshot snapshot)
+        public void Raised(UserProcess process, QuorumSnapshot snapshot)
     {
         Require(!(snapshot.Version <= process.Raised?.Version), $"{process} hears of changes out of their order");
         process.Raised = snapshot;
@@ -48,6 +46,7 @@ internal sealed partial class Checker(World world)
             client.Steady = !isSteady ? null
                 : client.Steady?.Ring == snapshot.RingSequence ? client.Steady
                 : (snapshot.RingSequence!.Value, Now);
+            client.Tracker?.HasConfirmed |= isSteady && snapshot.ConfirmedAt > last.ConfirmedAt;
             client.YesSince = snapshot.IsQuorate && !last.IsQuorate ? Scheduler.StepBeganAt : client.YesSince;
         }
 
@@ -57,6 +56,11 @@ internal sealed partial class Checker(World world)
             Require(
                 client.Yes?.Ring >= snapshot.RingSequence,
                 $"{process} says yes in ring {snapshot.RingSequence} before corosync has confirmed that ring");
+            Require(
+                snapshot.IsChanging || snapshot.ConfirmedAt == last.ConfirmedAt || HasManyMonitors
+                    || client.Listed is not var (listed, listedAt) || listed.Sequence == snapshot.RingSequence
+                    || WithDrift(Now - TrueMoment(process, snapshot.ConfirmedAt)) > Now - listedAt,
+                $"{process} confirms ring {snapshot.RingSequence} by a question that it sent after its end");
             Require(
                 snapshot.FencingToken is null || Cluster.Configuration.IsExclusive(NodeSet.Of(snapshot.Members)),
                 $"{process} has a fencing token without a majority");
@@ -131,7 +135,7 @@ internal sealed partial class Checker(World world)
         return askedAt + WithDrift(options.MaxStaleness) ?? default;
     }
 
-    private static void Require(
+    public static void Require(
         bool holds,
         [InterpolatedStringHandlerArgument(nameof(holds))] Complaint complaint)
     {

@@ -11,6 +11,13 @@ internal static class Verdict
 
     public static void Begin() => (Violation, HasEnded) = (null, false);
 
+    // An exception that nobody expects is a violation.
+    public static void Watch(Task task) => task.ContinueWith(
+        static failed => Violate(failed.Exception!.InnerException!.ToString()),
+        CancellationToken.None,
+        TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
+        TaskScheduler.Default);
+
     // With one real thread, a step cannot wait for another step that it has interrupted.
     public static void EndEarly()
     {

@@ -32,7 +32,11 @@ internal enum Fault
     Reload,
     StatisticsCleared,
     VotesChanged,
+    NodeRenamed,
+    StrangerSpeaks,
     ResourceMoved,
+    PacemakerRestarts,
+    KeyIsUnreadable,
     Deployment,
 
     // Programs.
@@ -76,6 +80,7 @@ internal sealed class Faults(World world)
         {
             <= Fault.PacketsWait => OfNetwork(fault, node, time, strike.Defer()),
             <= Fault.ClockIsSet => OfNode(fault, node, processes, time, strike),
+            Fault.PacemakerRestarts or Fault.KeyIsUnreadable => OfPacemaker(fault, time),
             <= Fault.Deployment => OfAdministrator(fault, node),
             _ when processes.Length == 0 => null,
             _ => OfProcess(fault, leader?.Node == node ? leader : Chance.Of(processes), time, strike),
@@ -99,6 +104,32 @@ internal sealed class Faults(World world)
         Action struck = strike.Defer();
         world.Processes.FindAll(process => process.Node == node).ForEach(process => process.Pause(time, struck));
         Note($"the processes of {node} are suspended for {Story.Of(time)}", strike);
+    }
+
+    public void HoldMessages(CpgSession session, TimeSpan time)
+    {
+        Strike strike = new(this);
+        Trouble trouble = new(Symptom.Fails, null, session, strike.Defer());
+        Note(Begin(trouble, session.Daemon, time, $"the {session} can send nothing"), strike);
+    }
+
+    public void FailCmap(Node node, TimeSpan time)
+    {
+        Strike strike = new(this);
+        if (node.Daemon is { } daemon)
+        {
+            Trouble trouble = new(Symptom.Fails, Service.Cmap, null, strike.Defer());
+            Note(Begin(trouble, daemon, time, $"the service Cmap on {node} fails"), strike);
+        }
+    }
+
+    public void ForgeKey(Node node, TimeSpan time)
+    {
+        if (world.Pacemaker.TryForge(node) is { } delete)
+        {
+            Cluster.Disturb(time);
+            Note(Until(time, delete, $"the key is forged on {node}"), new Strike(this));
+        }
     }
 
     public void Hang(Session? session, TimeSpan time)
@@ -196,7 +227,8 @@ internal sealed class Faults(World world)
                 Trouble trouble = new(symptom, service, null, strike.Defer());
                 if (symptom == Symptom.Refuses && Chance.OneIn(2))
                 {
-                    foreach (Session session in daemon.Sessions.FindAll(session => session.Service == service))
+                    List<Session> ended = daemon.Sessions.FindAll(one => one.Service == service && !one.IsPresence);
+                    foreach (Session session in ended)
                     {
                         strike.Count();
                         session.End();
@@ -211,13 +243,12 @@ internal sealed class Faults(World world)
                 daemon.Stall(time, isSuspended: true);
                 Array.ForEach(processes, process => process.Pause(time));
                 return Until(time, null, $"{node} is suspended");
-            case Fault.ClockDrifts when processes.Length > 0:
-                bool isFast = node.Machine.Rate == 1 ? Chance.OneIn(2) : node.Machine.Rate < 1;
-                node.Machine.SetRate(isFast ? 1 + world.Setup.MostDrift : 1 - world.Setup.MostDrift);
-                return $"the clocks of {node} run {(isFast ? "fast" : "slow")}";
+            case Fault.ClockDrifts when processes.Length > 0 && node.Machine.Rate == 1:
+                return Drift(node, time * 5);
             case Fault.ClockIsSet when node.IsOn:
                 TimeSpan by = time >= Hour ? time : Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
                 node.Machine.MoveWallClock(by);
+                Cluster.AreTokensOfClock = false;
                 return $"the wall clock of {node} is moved by {Story.Of(by)}";
             default:
                 return null;
@@ -233,6 +264,17 @@ internal sealed class Faults(World world)
 
             daemon.Node.StartDaemon();
         }
+    }
+
+    // Nothing waits for its end, because all must work meanwhile.
+    private string Drift(Node node, TimeSpan time)
+    {
+        (bool isFast, double drift) = (Chance.OneIn(2), world.Setup.MostDrift);
+        node.Machine.SetRate(isFast ? 1 + drift : 1 - drift);
+        Scheduler.After(time, () => node.Machine.SetRate(1));
+        Moment forgotten = Scheduler.Now + time + world.Setup.LongestWait;
+        Machine.Drift = (drift, Moment.Later(Machine.Drift.MattersUntil, forgotten));
+        return $"the clocks of {node} run {(isFast ? "fast" : "slow")}, for {Story.Of(time)}";
     }
 
     private string? OfAdministrator(Fault fault, Node node)
@@ -263,6 +305,15 @@ internal sealed class Faults(World world)
 
                 Cluster.Disturb();
                 return $"an administrator makes {daemon.Totem.Ring} quorate";
+            case Fault.NodeRenamed when !setup.HasElection
+                && world.Processes.Exists(static process => process.MonitorOptions is { IncludeNames: true }):
+                Cluster.FirstName += "a";
+                Array.ForEach([.. Cluster.Daemons], static daemon => daemon.Rename());
+                return "the first node gets another name";
+            case Fault.StrangerSpeaks when node.Daemon is { IsSteady: true } daemon
+                && daemon.Groups.All.Where(static one => one.Group.StartsWith("quorum_", StringComparison.Ordinal))
+                    .ToArray() is [_, ..] members:
+                return Strangers.Speak(daemon, Chance.Of(members).Group);
             case Fault.ResourceMoved when world.Pacemaker.TryMove():
                 Cluster.Disturb();
                 return "an administrator moves the resource";
@@ -274,6 +325,14 @@ internal sealed class Faults(World world)
         }
     }
 
+    private string? OfPacemaker(Fault fault, TimeSpan time) => fault switch
+    {
+        Fault.PacemakerRestarts when world.Pacemaker.TryStop(time) is { } start =>
+            Until(time, start, "Pacemaker is stopped"),
+        Fault.KeyIsUnreadable when world.Pacemaker.TryGarble(time) => Until(time, null, "the key is unreadable"),
+        _ => null,
+    };
+
     private string? OfProcess(Fault fault, UserProcess process, TimeSpan time, Strike strike)
     {
         List<Session> open = process.Sessions.FindAll(static session => !session.HasEnded);
@@ -281,8 +340,7 @@ internal sealed class Faults(World world)
         {
             case Fault.ConnectionHangs when open.Count > 0:
                 return Hang(Chance.Of(open), time, strike.Defer());
-            case Fault.ConnectionBreaks when open.Count > 0:
-                Session session = Chance.Of(open);
+            case Fault.ConnectionBreaks when open.Count > 0 && Chance.Of(open) is { IsPresence: false } session:
                 session.End();
                 session.Daemon.TroubledUntil = Moment.Later(session.Daemon.TroubledUntil, Scheduler.Now);
                 Cluster.Disturb();
@@ -319,6 +377,7 @@ internal sealed class Faults(World world)
                 process.Post(process.Resign);
                 return $"{process} is to resign";
             case Fault.StoreIsAhead when process is not ExecProcess && world.Checker.Leader is not null:
+                Cluster.AreTokensOfClock = false;
                 world.Store(world.HighestStoredToken + Chance.Of(1UL, 5000UL, 1_000_000UL, 1UL << 50));
                 return "the store has seen a higher token";
             default:

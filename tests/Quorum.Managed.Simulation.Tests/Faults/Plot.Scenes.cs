@@ -10,7 +10,7 @@ internal sealed partial class Plot
         Setup setup = world.Setup;
         bool elects = setup is { CanHaveLeader: true, PacemakerStart: null };
         bool hasSides = Cluster.Nodes.Length >= 3;
-        bool isPlain = !setup.HasExec && setup.Configuration.Option == VoteOption.None;
+        bool isPlain = !setup.HasExec && setup.Configuration.Option == VoteOption.None && !Cluster.LosesMessages;
         bool isLive = hasSides && setup.Assurances.Contains(QuorumAssurance.Live);
         return
         [
@@ -19,6 +19,11 @@ internal sealed partial class Plot
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
             .. Times(4, isFirst && hasSides && isPlain && Timing.Token.TotalSeconds >= 3, BystanderAsync),
+            .. Times(4, isFirst && hasSides && isPlain && setup.HasLeases, ReturnAsync),
+            .. Times(3, setup.PacemakerStart == TimeSpan.Zero, MaintenanceAsync),
+            .. Times(3, setup.PacemakerStart == TimeSpan.Zero, ForgeryAsync),
+            .. Times(2, elects, StrangerAsync),
+            .. Times(1, elects, UnannouncedAsync),
             .. Times(7, isLive, NoRecordAsync),
             .. Times(4, elects, StuckAsync),
             .. Times(3, elects && Timing.Consensus > TimeSpan.FromSeconds(4), SpeechlessAsync),
@@ -56,10 +61,18 @@ internal sealed partial class Plot
             TimeSpan late = exclusion - TimeSpan.FromSeconds(3.8);
             Scheduler.After(
                 late < TimeSpan.Zero || Chance.OneIn(4) ? TimeSpan.Zero : late,
-                () => world.Processes.ForEach(static process => process.Terminate()));
+                () => Array.ForEach([.. world.Processes], static process => process.Kill()));
         }
 
-        faults.Apply(fault == Fault.Deployment ? Fault.PowerOff : fault, leader.Node, within + Glance);
+        if (fault == Fault.Suspend)
+        {
+            faults.Pause(leader.Node, within + Glance);
+        }
+        else
+        {
+            faults.Apply(fault == Fault.Deployment ? Fault.PowerOff : fault, leader.Node, within + Glance);
+        }
+
         world.Checker.ExpectTakeover(leader, within, $"the fault {fault}");
         await UntilAsync(() => world.Checker.Leader is { } next && next != leader);
     }
@@ -82,6 +95,71 @@ internal sealed partial class Plot
         faults.Apply(Fault.PowerOff, node, Timing.Exclusion + (Glance * 15));
         await Scheduler.Sleep(Timing.Exclusion + (Glance * 15));
         world.Checker.ExpectSameLeader(world.Setup.PacemakerStart is null ? leader : null);
+    }
+
+    // The corosync of Pacemaker's leader is restarted in maintenance mode, while the work is slow to end.
+    private async Task MaintenanceAsync()
+    {
+        world.WorkHangs = world.Pacemaker.IsInMaintenance = true;
+        faults.Apply(Fault.DaemonStops, world.Checker.Leader?.Node ?? Victim(), Chance.UpTo(Glance));
+        await Scheduler.Sleep(Glance * 25);
+        world.WorkHangs = world.Pacemaker.IsInMaintenance = false;
+    }
+
+    // Pacemaker's key appears on a second node, while the first one leads.
+    private async Task ForgeryAsync()
+    {
+        await Scheduler.Sleep(Glance * 60);
+        await UntilWellAsync();
+        if (world.Checker.Leader is { } leader && Cluster.Nodes.Length > 1)
+        {
+            faults.ForgeKey(Chance.Of([.. Cluster.Nodes.Where(node => node != leader.Node)]), Glance * 12);
+        }
+    }
+
+    // The leader resigns, and the next one cannot announce itself for longer than a request may take.
+    private async Task UnannouncedAsync()
+    {
+        string board = ElectionGroups.Board(UserProcess.ElectionName);
+        foreach (Daemon daemon in Cluster.Daemons)
+        {
+            daemon.Each<CpgSession>(session =>
+            {
+                if (session.Group == board)
+                {
+                    faults.HoldMessages(session, Glance * 80);
+                }
+            });
+        }
+
+        faults.Apply(Fault.Resign, world.Checker.Leader?.Node ?? Victim(), default);
+        await Scheduler.Sleep(Glance * 80);
+    }
+
+    // Other programs send to the groups of a healthy election.
+    private async Task StrangerAsync()
+    {
+        for (int count = 0; count < 12; count++)
+        {
+            faults.Apply(Fault.StrangerSpeaks, Victim(), default);
+            await Scheduler.Sleep(Chance.UpTo(Glance * 3));
+        }
+    }
+
+    // A node dies, and comes back later. With long timeouts, the other processes are replaced just then.
+    private async Task ReturnAsync()
+    {
+        await Scheduler.Sleep(Timing.Consensus);
+        TimeSpan away = Timing.Exclusion + Chance.Seconds(0.5, 2);
+        faults.Apply(Fault.PowerOff, Chance.Of(Cluster.Nodes), away);
+        bool isDeployed = Timing.Token.TotalSeconds >= 3 && Chance.OneIn(2);
+        if (isDeployed)
+        {
+            faults.Apply(Fault.Deployment, Victim(), default);
+        }
+
+        world.Checker.ExpectNoWait(connectedWithin: isDeployed ? Glance * 25 : TimeSpan.Zero, away + (Glance * 30));
+        await Scheduler.Sleep(away + (Glance * 30));
     }
 
     // A daemon stalls until it is excluded, and its record of that cannot be read, or only slowly.
@@ -164,9 +242,14 @@ internal sealed partial class Plot
         faults.Apply(Fault.Deployment, Victim(), default);
     }
 
-    // A node goes just after the timeouts have changed.
+    // A node goes just after the timeouts have changed. Another one may be unable to read them.
     private async Task ReloadAsync()
     {
+        if (Chance.OneIn(2))
+        {
+            faults.FailCmap(Victim(), _token);
+        }
+
         faults.Apply(Fault.Reload, Victim(), default);
         await Scheduler.Sleep(Chance.UpTo(_token));
         faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), Timing.Consensus * 1.3);

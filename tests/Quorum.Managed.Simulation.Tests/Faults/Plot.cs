@@ -10,7 +10,7 @@ internal sealed partial class Plot(World world, Faults faults)
     [
         Fault.Suspend, Fault.Suspend, Fault.SuspendInCall, Fault.Starve, Fault.DaemonStalls, Fault.DaemonIsSlow,
         Fault.PacketsWait, Fault.DoubledPackets, Fault.CutBetweenTwo, Fault.MachineSleeps, Fault.ServiceIsSlow,
-        Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs,
+        Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs, Fault.StrangerSpeaks,
     ];
 
     private readonly Fault[] _mix = Mix(world.Setup);
@@ -59,6 +59,8 @@ internal sealed partial class Plot(World world, Faults faults)
     [
         Chance.Of(Fault.CutOff, Fault.DaemonStallsCutOff, Fault.DaemonStops, Fault.Kill, Fault.Suspend),
         .. setup.Reloaded == setup.Configuration.Timing ? [] : new[] { Fault.Reload, Fault.DaemonStops },
+        .. setup.PacemakerStart is null ? []
+            : new[] { Chance.Of(Fault.ResourceMoved, Fault.PacemakerRestarts, Fault.KeyIsUnreadable) },
         .. Enumerable.Range(0, Chance.Of(2, 4, 8, 30)).Select(static _ => Chance.Of(Enum.GetValues<Fault>())),
     ];
 
@@ -162,7 +164,8 @@ internal sealed partial class Plot(World world, Faults faults)
         if (world.Setup.HasHosts || Chance.OneIn(6))
         {
             // No new ring follows these, so the library must get over them by itself.
-            faults.Apply(Chance.Of(Fault.StatisticsCleared, Fault.ClockIsSet, Fault.Reload), Victim(), default);
+            Fault fault = Chance.Of(Fault.StatisticsCleared, Fault.ClockIsSet, Fault.Reload, Fault.NodeRenamed);
+            faults.Apply(fault, Victim(), default);
 
             // Safeguards must leave a healthy system alone.
             await UntilAsync(() => Scheduler.Now - Cluster.DisturbedUntil > world.Setup.TimeToCalm);

@@ -11,18 +11,22 @@ internal sealed class Setup
             : Chance.OneIn(25) ? Chance.Of(Suse, Suse, Timing.Of(10_000), Timing.Of(30_000))
             : Chance.OneIn(2) ? Timing.Default(nodes)
             : Timing.Of(Chance.Of(700, 1000, 1000, 2000, 3000));
-        Configuration = new Configuration(nodes, timing, OptionFor(nodes));
+        VoteOption option = OptionFor(nodes);
+        Lack lack = option == VoteOption.None && Chance.OneIn(8)
+            ? Chance.Of(Lack.NodeList, Lack.Record, Lack.Statistics)
+            : Lack.None;
+        Configuration = new Configuration(nodes, timing, option, lack);
         Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
             ? timing.Times(Chance.Of(0.8, 0.8, 1.25))
             : timing;
         (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
         LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
 
-        HasElection = !Chance.OneIn(3);
+        HasElection = !Configuration.IsOld && !Chance.OneIn(3);
         Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
             [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
             [QuorumAssurance.Leased, QuorumAssurance.Live, QuorumAssurance.Live, QuorumAssurance.None]);
-        if (HasElection && Configuration.Option != VoteOption.NoProvider && (nodes == 2 || Chance.OneIn(6)))
+        if (HasElection && Configuration.AllowsLeases && (nodes == 2 ? !Chance.OneIn(4) : Chance.OneIn(5)))
         {
             PacemakerStart = nodes > 2 && Chance.OneIn(3) ? Chance.Seconds(5, 25) : TimeSpan.Zero;
         }
@@ -30,7 +34,7 @@ internal sealed class Setup
         Sources = PacemakerStart is null ? [LeaderSource.Automatic, LeaderSource.Election]
             : PacemakerStart == TimeSpan.Zero ? [LeaderSource.Automatic, LeaderSource.Pacemaker]
             : [LeaderSource.Automatic];
-        HasExec = Chance.OneIn(6);
+        HasExec = lack == Lack.None && Chance.OneIn(6);
         Assurances = HasExec && HasElection ? [] : Assurances;
         HasHosts = !HasExec && Chance.OneIn(6);
         HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(8);
@@ -72,6 +76,9 @@ internal sealed class Setup
     // The lease allows for clocks whose rates differ by less than LeaseMargin / consensus.
     public double MostDrift => Math.Min(0.004, 0.45 * DefaultMonitor.LeaseMargin / Longest.Consensus);
 
+    // The longest time that a monitor or an election measures.
+    public TimeSpan LongestWait => Longest.Exclusion + TimeSpan.FromSeconds(6);
+
     // Long timeouts make a seed expensive, so it has this many times fewer scenes and bursts.
     public int Brevity => Longest.Token.TotalSeconds switch { > 20 => 3, > 8 => 2, _ => 1 };
 
@@ -80,10 +87,10 @@ internal sealed class Setup
 
     public Habit[] Habits { get; }
 
-    public bool HasLeases => Configuration.Option != VoteOption.NoProvider
+    public bool HasLeases => Configuration.AllowsLeases
         && (Assurances.Contains(QuorumAssurance.Leased) || (CanHaveLeader && PacemakerStart is null));
 
-    public bool CanHaveLeader => HasElection && Configuration.Option != VoteOption.NoProvider
+    public bool CanHaveLeader => HasElection && Configuration.AllowsLeases
         && (Configuration.Nodes != 2 || PacemakerStart is not null);
 
     // After this time no fault has effects that could end a yes or a term. corosync needs its
@@ -97,6 +104,7 @@ internal sealed class Setup
     public override string ToString() =>
         $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, "
         + $"consensus {Story.Of(Configuration.Timing.Consensus)}, option of votequorum: {Configuration.Option}; "
+        + $"daemons lack: {Configuration.Lack}; "
         + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
         + $"hosts: {HasHosts}; exec: {HasExec}; work: {string.Join(' ', Habits.Distinct())}";
 

@@ -6,6 +6,7 @@ internal sealed class Client(UserProcess process, string name)
 {
     private readonly List<(Moment Until, Timing Timing)> _timings = [];
     private object? _leasedMonitor;
+    private bool _sawCandidates;
 
     public UserProcess Process => process;
 
@@ -14,8 +15,18 @@ internal sealed class Client(UserProcess process, string name)
 
     public int Requests { get; set; }
 
-    // Requests at the beginning of a time in which all is well.
-    public (Moment Since, int Requests) Counted { get; set; }
+    public int Connects { get; private set; }
+
+    // Both counts at the beginning of some seconds, and whether all was well then.
+    public (Moment Since, int Requests, int Connects, bool IsCalm) Counted { get; set; }
+
+    // The attempts that have failed in a row, since it last connected to that service or to quorum.
+    public Dictionary<Service, (int Count, Moment Since)> Failures { get; } = [];
+
+    // When its last attempt to connect to quorum failed, and whether another one has begun.
+    public Moment TriedAt { get; set; }
+
+    public bool IsConnecting { get; set; }
 
     // What its monitor has published last, and since when that has been a yes. Of an election, the leased monitor.
     public (QuorumMonitorOptions Options, QuorumSnapshot Snapshot)? Published { get; set; }
@@ -23,7 +34,7 @@ internal sealed class Client(UserProcess process, string name)
     public Moment YesSince { get; set; }
 
     // Its last connection that gets notifications of quorum.
-    public Session? Tracker { get; set; }
+    public QuorumSession? Tracker { get; set; }
 
     // The daemon's ring when that connection was made, and whether its services were still synchronising.
     public (Ring Ring, bool IsChanging)? FirstRing { get; set; }
@@ -83,6 +94,27 @@ internal sealed class Client(UserProcess process, string name)
     public Timing? LastTiming => _timings.Count == 0 ? null : _timings[^1].Timing;
 
     public Moment TimingChangedAt { get; private set; }
+
+    // When it has found the candidates' group empty after it had found members there. Only Pacemaker's leader looks.
+    public Moment? CandidatesGoneAt { get; private set; }
+
+    public bool HasFoundNoPacemaker { get; set; }
+
+    // The last token that a stranger has named to it, on which connection, and when.
+    public (ulong Token, Session Group, Moment At)? Outbid { get; set; }
+
+    public void NoteConnected(Service service)
+    {
+        Connects++;
+        Failures.Remove(service);
+        if (service == Service.Quorum)
+        {
+            Failures.Clear();
+        }
+    }
+
+    public void NoteCandidates(bool areAny) =>
+        (CandidatesGoneAt, _sawCandidates) = (_sawCandidates ? Scheduler.Now : CandidatesGoneAt, areAny);
 
     public void NoteTiming(object monitor, Timing timing)
     {

@@ -25,6 +25,14 @@ internal sealed class Cluster
     // All rings that some node has entered, the oldest first.
     public List<Ring> Rings { get; } = [];
 
+    // An administrator can rename the first node, in a cluster without elections.
+    public string FirstName { get; set; } = Configuration.NameOf(1);
+
+    // Whether no clock was set, and nobody has named a token of another scheme.
+    public bool AreTokensOfClock { get; set; } = true;
+
+    public bool LosesMessages { get; set; }
+
     public Moment ReloadedAt { get; set; }
 
     // The last fault, repair or new ring; in the future while a fault lasts that keeps any side from working.

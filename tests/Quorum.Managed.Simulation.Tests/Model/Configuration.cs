@@ -44,9 +44,29 @@ internal enum VoteOption
     NoProvider,
 }
 
-// corosync.conf, the same on all nodes.
-internal sealed record Configuration(int Nodes, Timing Timing, VoteOption Option = VoteOption.None)
+// What the daemons do not offer.
+internal enum Lack
 {
+    None,
+
+    // corosync.conf has only expected_votes.
+    NodeList,
+
+    // corosync before 3.0.4 has no record of stalls, and only model V0.
+    Record,
+
+    // corosync 2.x has no statistics at all.
+    Statistics,
+}
+
+// corosync.conf, the same on all nodes.
+internal sealed record Configuration(
+    int Nodes, Timing Timing, VoteOption Option = VoteOption.None, Lack Lack = Lack.None)
+{
+    public bool IsOld => Lack is Lack.Record or Lack.Statistics;
+
+    public bool AllowsLeases => Option != VoteOption.NoProvider && Lack is Lack.None or Lack.Record;
+
     public NodeSet All { get; } = NodeSet.Of(Enumerable.Range(1, Nodes));
 
     public int AllVotes => VotesOf(All) + (Option == VoteOption.Device ? 1 : 0);
@@ -69,7 +89,7 @@ internal sealed record Configuration(int Nodes, Timing Timing, VoteOption Option
             ["runtime.config.totem.token_retransmit"] = Milliseconds(timing.Retransmit),
             ["runtime.config.totem.hold"] = Milliseconds(timing.Hold),
         };
-        foreach (NodeId id in All.Ids)
+        foreach (NodeId id in Lack == Lack.NodeList ? [] : All.Ids)
         {
             keys[$"nodelist.node.{id.Value - 1}.nodeid"] = CmapValue.Of(id.Value);
             keys[$"nodelist.node.{id.Value - 1}.name"] = CmapValue.Of(NameOf((int)id.Value));
@@ -80,6 +100,11 @@ internal sealed record Configuration(int Nodes, Timing Timing, VoteOption Option
         Add(VoteOption.UnequalVotes, "nodelist.node.0.quorum_votes", CmapValue.Of(2u));
         Add(VoteOption.Device, "quorum.device.model", CmapValue.Of("net"));
         Add(VoteOption.Device, "quorum.device.votes", CmapValue.Of(1u));
+        if (Lack == Lack.Statistics)
+        {
+            keys[Protocol.Cmap.OldDaemonProbeRequest.Key] = CmapValue.Of(1u);
+        }
+
         return keys;
 
         static CmapValue Milliseconds(TimeSpan time) => CmapValue.Of((uint)time.TotalMilliseconds);

@@ -10,6 +10,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     private GroupMember? _self;
     private bool _isIn;
     private bool _hasLeft;
+    private Queue<GroupMember> _listed = [];
 
     // The nodes of the last ring that the client has read, and when it last read of new ones.
     private NodeSet _nodes;
@@ -22,6 +23,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     public bool IsJoining => _self is not null && !_isIn && !HasEnded;
 
     public bool IsOfLease => _self?.Group.StartsWith("quorum_managed.lease.", StringComparison.Ordinal) == true;
+
+    public override bool IsPresence => _self?.Group == Pacemaker.Key;
 
     public Moment JoinAskedAt { get; private set; }
 
@@ -57,8 +60,31 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             [.. members.Where(member => member.Group == self.Group).Select(member => member.With(reason))];
     }
 
+    // taken: runs when the client reads the message.
+    public void TellMessage(GroupMember sender, byte[] message, Action? taken = null)
+    {
+        if (Group == sender.Group)
+        {
+            NodeId node = new((uint)sender.Node);
+            Tell(to => new CpgMessageEvent(Name(sender), node, sender.Process, message).WriteTo(to), taken);
+        }
+    }
+
     protected override int Answer(int id, ReadOnlySpan<byte> request, Span<byte> answer)
     {
+        if (id == CpgIterInitRequest.Id)
+        {
+            _listed = new(Daemon.Groups.All.OrderBy(static member => member.Group, StringComparer.Ordinal));
+            return new CpgIterInitResponse(CorosyncError.Ok, 1).WriteTo(answer);
+        }
+
+        if (id == CpgIterNextRequest.Id)
+        {
+            return (_listed.TryDequeue(out GroupMember next)
+                ? new CpgIterNextResponse(CorosyncError.Ok, next.Group, next.With(CpgReason.None))
+                : new CpgIterNextResponse(CorosyncError.NoSections)).WriteTo(answer);
+        }
+
         if (id == CpgMulticastRequest.Id)
         {
             byte[] message = CpgMulticastRequest.Read(request).Message.ToArray();
@@ -69,7 +95,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             }
 
             (GroupMember sender, Moment now) = (_self!.Value, Scheduler.Now);
-            Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, word, now));
+            Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, word, now), word is not null || IsOfLease);
             if (word == ElectionWord.Lead)
             {
                 Daemon.Node.Cluster.Note(Occasion.LeaderSpeaks, Daemon.Node);
@@ -78,14 +104,25 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             return -1;
         }
 
+        string? asked = id == CpgMembershipRequest.Id ? CpgMembershipRequest.Read(request).Group : null;
+        Client.HasFoundNoPacemaker |= asked == Pacemaker.Controllers && Daemon.Groups.MembersOf(asked).Length == 0;
+        if (asked == UserProcess.Candidates)
+        {
+            bool hasCandidates = Daemon.Groups.MembersOf(UserProcess.Candidates)
+                .Any(member => _nodes.Has((int)member.NodeId.Value));
+            WhenAnswerIsTaken(() => Client.NoteCandidates(hasCandidates));
+        }
+
         return id == CpgLocalGetRequest.Id
             ? new CpgLocalGetResponse(CorosyncError.Ok, new NodeId((uint)Daemon.Node.Id)).WriteTo(answer)
-            : id == CpgMembershipRequest.Id ? new CpgMembershipResponse(
-                CorosyncError.Ok, Daemon.Groups.MembersOf(CpgMembershipRequest.Read(request).Group)).WriteTo(answer)
+            : asked is not null
+                ? new CpgMembershipResponse(CorosyncError.Ok, Daemon.Groups.MembersOf(asked)).WriteTo(answer)
             : id == CpgJoinRequest.Id
                 ? new StatusResponse(CpgJoinRequest.ResponseId, Join(CpgJoinRequest.Read(request))).WriteTo(answer)
             : id == CpgLeaveRequest.Id
                 ? new StatusResponse(CpgLeaveRequest.ResponseId, Leave(CpgReason.Leave)).WriteTo(answer)
+            : id == CpgIterFinalizeRequest.Id
+                ? new StatusResponse(CpgIterFinalizeRequest.ResponseId, CorosyncError.Ok).WriteTo(answer)
             : new StatusResponse(CpgFinalizeRequest.ResponseId, CorosyncError.Ok).WriteTo(answer);
     }
 
@@ -140,14 +177,11 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
         foreach (Session session in daemon.Sessions)
         {
-            if (session is CpgSession receiver && receiver.Group == sender.Group)
-            {
-                NodeId node = new((uint)sender.Node);
-                bool holds = receiver == this && word is ElectionWord.Claim or ElectionWord.Lead;
-                receiver.Tell(
-                    to => new CpgMessageEvent(Name(sender), node, sender.Process, message).WriteTo(to),
-                    holds ? () => (Client.HeldSince, Client.MessagesBack) = (sentAt, Client.MessagesBack + 1) : null);
-            }
+            bool holds = session == this && word is ElectionWord.Claim or ElectionWord.Lead;
+            (session as CpgSession)?.TellMessage(
+                sender,
+                message,
+                holds ? () => (Client.HeldSince, Client.MessagesBack) = (sentAt, Client.MessagesBack + 1) : null);
         }
     }
 }

@@ -8,11 +8,13 @@ internal sealed class Daemon
     // More packets do not fit into the sockets of a daemon that is stalled.
     private const int MostWaiting = 30;
 
+    private const string FirstName = "nodelist.node.0.name";
+
     private static readonly TimeSpan AgeInterval = TimeSpan.FromSeconds(1.5);
 
-    // A monitor takes a refusal of cmap, or an error while it connects, for a lasting one. Only a lease reads the
-    // configuration again, every 10 s, and for 5 s such a reading gets the last refusal.
-    private static readonly TimeSpan TimeToForgetRefusal = TimeSpan.FromSeconds(15);
+    // A monitor takes a refusal of cmap, or an error while it connects, for a lasting one. A lease reads the
+    // configuration again every 10 s, and for 5 s such a reading gets the last refusal.
+    public static readonly TimeSpan TimeToForgetRefusal = TimeSpan.FromSeconds(15);
 
     private readonly List<Packet> _waitingPackets = [];
     private readonly List<Action> _waitingTimers = [];
@@ -33,9 +35,12 @@ internal sealed class Daemon
         Groups = new Groups(this);
         _ageAlarm = new Alarm(this, WriteAge);
         _ageAlarm.Set(AgeInterval);
+        Rename();
     }
 
     public Node Node { get; }
+
+    public Moment StartedAt { get; } = Scheduler.Now;
 
     public Totem Totem { get; }
 
@@ -84,15 +89,29 @@ internal sealed class Daemon
     // The end of the last trouble after which a client may pause before it connects again.
     public Moment TroubledUntil { get; set; } = new(-TimeSpan.TicksPerHour);
 
-    public bool HasRefusedCmap { get; private set; }
+    // Until when a monitor can take cmap for lost, and when this daemon last reported its quorum.
+    public Moment? CmapRefusedUntil { get; private set; }
+
+    public Moment ReportedAt { get; set; }
 
     public bool HasStalled => _recordedStall is not null;
+
+    // The last one that it records.
+    public (Moment WokeAt, TimeSpan Length)? LastStall { get; private set; }
+
+    // The end of its last stall or synchronisation.
+    public Moment ServesSince { get; private set; }
+
+    public Moment KeySetAt { get; private set; }
 
     public TimeSpan UntilNextAge => Moment.Later(_ageWrittenAt + AgeInterval, Scheduler.Now) - Scheduler.Now;
 
     // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
     // IsRecorded is false after a suspension of the machine.
     public (Ring Ring, Moment WokeAt, bool IsRecorded)? Outdated { get; private set; }
+
+    // In that stall, or since the last question before it.
+    public bool WasClockSetInStall { get; private set; }
 
     public void WhenAwake(Action action)
     {
@@ -116,7 +135,7 @@ internal sealed class Daemon
                 trouble.Struck();
                 if (symptom is Symptom.Refuses or Symptom.Fails && service == Service.Cmap)
                 {
-                    HasRefusedCmap = true;
+                    CmapRefusedUntil = Scheduler.Now + TimeSpan.FromSeconds(5.5);
                     TroubledUntil = Moment.Later(TroubledUntil, Scheduler.Now + TimeToForgetRefusal);
                     Node.Cluster.Disturb(TimeToForgetRefusal);
                 }
@@ -171,11 +190,23 @@ internal sealed class Daemon
         {
             Keys[key] = value;
         }
+
+        Rename();
+    }
+
+    // The first node gets the name that corosync.conf has now.
+    public void Rename()
+    {
+        if (Keys.ContainsKey(FirstName))
+        {
+            SetKey(FirstName, Node.Cluster.FirstName);
+        }
     }
 
     // Null deletes the key.
     public void SetKey(string key, string? text)
     {
+        KeySetAt = Scheduler.Now;
         Keys.Remove(key);
         if (text is not null)
         {
@@ -221,7 +252,7 @@ internal sealed class Daemon
     private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate)
     {
         IsListening |= Votes.Ring is null;
-        IsSynchronising = false;
+        (IsSynchronising, ServesSince) = (false, Scheduler.Now);
         Node.Cluster.Disturb();
         Groups.Synchronise(processes);
         Votes.Synchronise(wasAnyQuorate);
@@ -238,8 +269,9 @@ internal sealed class Daemon
         // It first answers the clients that have waited. Its record of the stall, and its packets, come after that.
         TimeSpan busy = Chance.Milliseconds(0, Chance.Of(5, 89));
         TimeSpan token = Node.Timing.Token;
-        if (!_isSuspended && stall > token * Chance.Between(0.47, 0.8))
+        if (!_isSuspended && !Node.Cluster.Configuration.IsOld && stall > token * Chance.Between(0.47, 0.8))
         {
+            LastStall = (Scheduler.Now, stall);
             Scheduler.After(busy, () => _recordedStall = (Node.Machine.WallClock, stall));
         }
 
@@ -248,12 +280,14 @@ internal sealed class Daemon
             ring.Sequence > own.Sequence && !ring.Members.Has(Node.Id) && own.Members - ring.Members != own.Members))
         {
             Outdated = (own, Scheduler.Now, !_isSuspended);
+            WasClockSetInStall = Node.Machine.WallClockSetAt > Scheduler.Now - stall - TimeSpan.FromSeconds(0.6);
         }
 
         // Mostly the timers run first. Otherwise a token that has waited counts as new.
         Action[] timers = [.. _waitingTimers];
         _waitingTimers.Clear();
         _isStalled = _isSuspended = false;
+        ServesSince = Scheduler.Now;
         if (Chance.OneIn(2))
         {
             Each<Session>(static session => session.Serve());

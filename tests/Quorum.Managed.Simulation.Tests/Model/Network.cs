@@ -20,6 +20,8 @@ internal sealed class Network(Cluster cluster)
     private readonly List<LinkFault> _faults = [];
     private (int Count, Action? Struck) _tokensToLose;
 
+    public bool IsWhole => _faults.Count == 0;
+
     // Returns the repair. struck: called for each packet that this fault changes.
     public Action Break(LinkEffect effect, NodeSet senders, NodeSet receivers, Action? struck = null)
     {

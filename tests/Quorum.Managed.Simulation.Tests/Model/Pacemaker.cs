@@ -1,25 +1,62 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Simulation.Tests;
 
 // Pacemaker with one resource ocf:quorum:leader, and fencing that works: docs/pacemaker.md. It decides in one place
 // what the real one decides on a node of the quorate side.
 internal sealed class Pacemaker(World world)
 {
-    private const string Controllers = "crmd\0";
+    public const string Controllers = "crmd\0";
 
-    private static readonly string Key = ElectionGroups.NamedByPacemaker(UserProcess.ElectionName);
+    public static readonly string Key = ElectionGroups.NamedByPacemaker(UserProcess.ElectionName);
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     // An election looks for Pacemaker this often.
     private static readonly TimeSpan TimeToNotice = TimeSpan.FromSeconds(5);
 
-    private readonly HashSet<Daemon> _started = [];
+    private readonly Dictionary<Daemon, Moment> _started = [];
     private Daemon? _chosen;
     private ulong _token;
     private Moment? _stoppingSince;
     private Moment? _fenceAt;
+    private Moment? _garbledUntil;
+    private bool _isOff;
+    private bool _hasLeft;
+    private bool _hasSeenElection;
 
     public bool HasStarted { get; private set; }
+
+    // In maintenance mode it fences nobody.
+    public bool IsInMaintenance { get; set; }
+
+    public static bool Names(Daemon daemon, ulong token) =>
+        daemon.Keys.TryGetValue(Key, out CmapValue key) && key.TryGetText(out string? text)
+        && text.StartsWith($"version=1 token={token} ", StringComparison.Ordinal);
+
+    // Null unless this daemon has it among its groups.
+    public Moment? RunsSince(Daemon daemon) =>
+        _started.TryGetValue(daemon, out Moment since) && daemon.Groups.MembersOf(Controllers).Length > 0
+            ? Moment.Later(since, daemon.Totem.Ring.LastGapAt(daemon.Node.Timing))
+            : null;
+
+    // Somebody writes the key by hand on a node that is not chosen. Returns what deletes it.
+    public Action? TryForge(Node node)
+    {
+        if (node.Daemon is not { } daemon || daemon == _chosen)
+        {
+            return null;
+        }
+
+        daemon.SetKey(Key, $"version=1 token={_token + 1} since=1");
+        return () => daemon.SetKey(Key, null);
+    }
+
+    // Whether this process is to lead, and need not wait for an election or for a stall to be judged.
+    public bool IsServedBy(UserProcess process) =>
+        _chosen is { HasStalled: false, Votes.IsQuorate: true } chosen && chosen == process.Node.Daemon
+        && process.Machine.Suspended == TimeSpan.Zero && !_hasSeenElection;
 
     // pcs resource move. Returns whether the resource ran.
     public bool TryMove()
@@ -35,18 +72,60 @@ internal sealed class Pacemaker(World world)
         return true;
     }
 
-    public void Run()
+    // Stops the resource, and then Pacemaker on all nodes. Returns what starts it again.
+    public Action? TryStop(TimeSpan time)
     {
-        Daemon[] daemons = [.. world.Cluster.Daemons.Where(static daemon => daemon.IsSteady)];
-        foreach (Daemon daemon in daemons.Where(_started.Add))
+        if (_isOff || !TryMove())
         {
-            daemon.Groups.Join(new GroupMember(Controllers, daemon.Node.Id, 1));
-            world.Cluster.Disturb(HasStarted ? TimeSpan.Zero : TimeToNotice);
-            HasStarted = true;
+            return null;
         }
 
+        _isOff = true;
+        world.Cluster.Disturb(time + TimeToNotice);
+        return () => _isOff = false;
+    }
+
+    // Writes a key that this version cannot read. The resource is moved after that time.
+    public bool TryGarble(TimeSpan time)
+    {
+        if (_chosen is not { Runs: true } chosen || _stoppingSince is not null)
+        {
+            return false;
+        }
+
+        string key = Chance.Of(
+            "version=2 token=9 since=1", "token=9 since=1", "version=1 since=1", "version=1 token=9 since=x",
+            "version=1 token=9 since=999999999999999", "version=1 token=-9 since=1", "");
+        chosen.SetKey(Key, key.Replace("9 ", $"{Strangers.MadeUpToken} ", StringComparison.Ordinal));
+        _garbledUntil = Scheduler.Now + time;
+        world.Cluster.Disturb(time);
+        return true;
+    }
+
+    public void Run()
+    {
+        if (_isOff && _chosen is null)
+        {
+            Leave();
+            Scheduler.After(Interval, Run);
+            return;
+        }
+
+        Daemon[] daemons = [.. world.Cluster.Daemons.Where(static daemon => daemon.IsSteady)];
+        foreach (Daemon daemon in daemons.Where(daemon => _started.TryAdd(daemon, Scheduler.Now)))
+        {
+            daemon.Groups.Join(new GroupMember(Controllers, daemon.Node.Id, 1));
+            world.Cluster.Disturb(HasStarted && !_hasLeft ? TimeSpan.Zero : TimeToNotice);
+            (HasStarted, _hasLeft) = (true, false);
+        }
+
+        _hasSeenElection |= world.Processes.Exists(static process => process.ElectionClient.Candidate is not null);
         Daemon[] quorate = [.. daemons.Where(static daemon => daemon.Votes.IsQuorate)];
-        if (_chosen is { } chosen)
+        if (IsInMaintenance)
+        {
+            world.Cluster.Disturb();
+        }
+        else if (_chosen is { } chosen)
         {
             Follow(chosen, quorate);
         }
@@ -58,11 +137,21 @@ internal sealed class Pacemaker(World world)
         Scheduler.After(Interval, Run);
     }
 
+    private void Leave()
+    {
+        foreach (Daemon daemon in world.Cluster.Daemons.Where(daemon => _started.Remove(daemon)))
+        {
+            daemon.Groups.Leave(new GroupMember(Controllers, daemon.Node.Id, 1), CpgReason.Leave);
+        }
+
+        _hasLeft = true;
+    }
+
     private void Choose(Daemon daemon)
     {
         DateTimeOffset now = Machine.TrueWallClock;
         _token = Math.Max((ulong)now.ToUnixTimeMilliseconds(), Math.Max(_token, world.HighestStoredToken) + 1);
-        (_chosen, _stoppingSince, _fenceAt) = (daemon, null, null);
+        (_chosen, _stoppingSince, _fenceAt, _garbledUntil) = (daemon, null, null, null);
         Story.Tell($"Pacemaker chooses {daemon.Node}");
         daemon.SetKey(Key, $"version=1 token={_token} since={now.ToUnixTimeSeconds()}");
         world.Cluster.Disturb();
@@ -88,7 +177,7 @@ internal sealed class Pacemaker(World world)
         {
             _chosen = null;
         }
-        else if (world.HighestStoredToken > _token)
+        else if (world.HighestStoredToken > _token || _garbledUntil < Scheduler.Now)
         {
             // The administrator sets the parameter "above", as the library's error says.
             TryMove();

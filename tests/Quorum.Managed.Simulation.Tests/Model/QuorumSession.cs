@@ -20,6 +20,11 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     private bool _wasConsistent;
     private (Moment At, ulong Ring)? _question;
 
+    public Moment TrackedAt { get; private set; }
+
+    // Whether its monitor has published an answer that it got here.
+    public bool HasConfirmed { get; set; }
+
     public void TellNodes(NodeSet joined, NodeSet left)
     {
         Ring ring = Daemon.Totem.Ring;
@@ -72,13 +77,14 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (id == QuorumRequestIds.TrackStart)
         {
             (_tracks, Client.Process.ConnectedAt, Client.Tracker) = (true, Scheduler.Now, this);
+            TrackedAt = Scheduler.Now;
             Client.FirstRing = (Daemon.Totem.Ring, Daemon.IsSynchronising);
 
             // Each single question begins with no knowledge.
             bool isNew = Client == Client.Process.QuestionClient;
             Client.FirstConnectedAt = isNew ? Scheduler.Now : Client.FirstConnectedAt ?? Scheduler.Now;
             _clockSetBefore = Daemon.Node.Machine.WallClockSetAt;
-            Client.KnowsVotes = false;
+            Client.KnowsVotes = Client.IsConnecting = false;
             TellNodes(default, default);
             TellQuorum();
             Daemon.Node.Cluster.Note(Occasion.MonitorConnects, Daemon.Node);
@@ -87,6 +93,12 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 
         QuorumType type =
             Daemon.Node.Cluster.Configuration.Option == VoteOption.NoProvider ? QuorumType.Free : QuorumType.Set;
+        if (id != GetQuorumTypeRequest.Id && Daemon.Node.Cluster.Configuration.IsOld)
+        {
+            return new QuorumTypeResponse(QuorumResponseIds.ModelGetType, CorosyncError.InvalidParam, type)
+                .WriteTo(answer);
+        }
+
         _isV0 = id == GetQuorumTypeRequest.Id;
         int response = _isV0 ? GetQuorumTypeRequest.ResponseId : QuorumResponseIds.ModelGetType;
         return new QuorumTypeResponse(response, CorosyncError.Ok, type).WriteTo(answer);
@@ -117,17 +129,20 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         {
             Client.Yes = question;
 
-            // A monitor that connects after a stall knows it only from the record. It overlooks the stall if that is
-            // older than corosync's timeouts, or if the wall clock was set between the stall and the connecting. If it
-            // first connects after a suspension, any totem token convinces it. docs/monitor.md, "Limits". With a
-            // RecoverySettleTime only that time counts.
+            // docs/monitor.md, "Limits". A monitor that connects after a stall knows it only from the record. It
+            // overlooks the stall if that is older than corosync's timeouts, or if the wall clock was set between the
+            // stall and the connecting. If it first connects after a suspension, any totem token convinces it. Every
+            // monitor is misled by a clock that is set during the stall and again after it. With a RecoverySettleTime,
+            // or a daemon that keeps no record, only the time counts.
             Node node = Daemon.Node;
+            TimeSpan? time = Client.Published?.Options.RecoverySettleTime
+                ?? (node.Cluster.Configuration.IsOld ? node.Timing.Exclusion + TimeSpan.FromSeconds(1) : null);
             bool isOutdated = Daemon.Outdated is var (ring, wokeAt, isRecorded) && ring == Daemon.Totem.Ring
                 && (isRecorded || !(Client.FirstConnectedAt > wokeAt && Daemon.Totem.CountedTokenAt > wokeAt))
-                && (Client.Published?.Options.RecoverySettleTime is not { } settle
-                    || (Client.FirstConnectedAt <= wokeAt && question.At - wokeAt < settle * 0.9))
+                && (time is not { } settle
+                    || (Client.FirstConnectedAt <= wokeAt && question.At - wokeAt < settle * 0.8))
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
-                && _clockSetBefore <= wokeAt;
+                && (Daemon.WasClockSetInStall ? node.Machine.WallClockSetAt : _clockSetBefore) <= wokeAt;
             Client.CurrentYesAskedAt = isOutdated ? Client.CurrentYesAskedAt : question.At;
         }
     }

@@ -20,6 +20,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     private readonly List<TaskCompletionSource> _waiting = [];
     private byte[] _answer = new byte[512];
     private int _answerLength = NoAnswer;
+    private Action? _answerTaken;
     private bool _isClosed;
     private bool _isLeaseWaiting;
     private SafeHandle? _handle;
@@ -43,6 +44,9 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     public bool HasEnded => EndedAt is not null;
 
+    // Pacemaker's agent takes the end of this connection for the end of the work. So no fault ends it alone.
+    public virtual bool IsPresence => false;
+
     public override SafeHandle PollHandle => _handle ??= new SafeFileHandle(Descriptor, ownsHandle: false);
 
     public override bool HasTakenRequests => _requests.Count == 0;
@@ -58,6 +62,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         Node node = client.Process.Node;
         IpcAddress address = IpcAddress.Abstract($"process-{client.Process.Number}");
         Service service = Enum.Parse<Service>(Path.GetFileName(options.Addresses[0].Value), ignoreCase: true);
+        client.IsConnecting |= service == Service.Quorum;
         do
         {
             TimeSpan time = Chance.Milliseconds(1, node.Daemon is { Runs: false } ? 50 : 8);
@@ -65,6 +70,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
             if (node.Daemon is not { IsListening: true } || client.Process.IsDead
                 || node.Daemon.Has(Symptom.Refuses, service, null))
             {
+                client.Process.World.Checker.ConnectFailed(client, service);
                 throw ConnectErrors.CannotConnect(address, new SocketException((int)SocketError.ConnectionRefused));
             }
 
@@ -84,6 +90,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         };
         node.Daemon.Sessions.Add(session);
         client.Process.Sessions.Add(session);
+        client.NoteConnected(service);
 
         // The daemon is in another PID namespace, because all simulated processes have the same id.
         return new IpcConnection(session, address, null, new PeerCredentials(0, 0, 0), new ConnectResponse
@@ -138,6 +145,11 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         ObjectDisposedException.ThrowIf(_isClosed, this);
         int length = _answerLength;
         _answerLength = NoAnswer;
+        if (length != NoAnswer)
+        {
+            Interlocked.Exchange(ref _answerTaken, null)?.Invoke();
+        }
+
         _answer.AsSpan(0, Math.Clamp(length, 0, response.Length)).CopyTo(response);
         return length;
     }
@@ -250,6 +262,8 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     protected abstract int Answer(int id, ReadOnlySpan<byte> request, Span<byte> answer);
 
     protected bool Has(Symptom symptom) => daemon.Has(symptom, service, this);
+
+    protected void WhenAnswerIsTaken(Action action) => _answerTaken = action;
 
     protected virtual void OnSent()
     {

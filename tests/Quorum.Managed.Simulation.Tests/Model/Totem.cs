@@ -17,7 +17,7 @@ internal sealed class Totem
 
     private readonly Daemon _daemon;
     private readonly Node _node;
-    private readonly Queue<Action<Daemon>> _outbox = new();
+    private readonly List<(Action<Daemon> Deliver, bool CanBeLost)> _outbox = [];
     private readonly Alarm _tokenLost;
     private readonly Alarm _retransmit;
     private readonly Alarm _hold;
@@ -66,6 +66,8 @@ internal sealed class Totem
     // The last ring that this node has finished.
     public Ring Ring { get; private set; }
 
+    public List<Stay> Stays { get; } = [];
+
     public bool IsOperational => _phase == Phase.Operational;
 
     public Counters Counters { get; set; } = new();
@@ -80,9 +82,10 @@ internal sealed class Totem
 
     private Cluster Cluster => _node.Cluster;
 
-    public void Send(Action<Daemon> message)
+    // canBeLost: a new ring sometimes loses the message, as in corosync before 3.1.6.
+    public void Send(Action<Daemon> message, bool canBeLost = false)
     {
-        _outbox.Enqueue(message);
+        _outbox.Add((message, canBeLost));
         if (!_hasAsked)
         {
             _hasAsked = true;
@@ -144,6 +147,11 @@ internal sealed class Totem
             Enter(ring);
         }
 
+        if (IsOperational)
+        {
+            Stays[^1].LastTokenAt = Scheduler.Now;
+        }
+
         bool isIdle = IsOperational && Work(token);
         FreshTokenAt = round < CommitRounds ? FreshTokenAt : _node.Machine.Awake;
         _token = new Token(_node.Id, ring, token.Hop + 1, ring.Messages.Count);
@@ -172,9 +180,10 @@ internal sealed class Totem
             Ring.Messages.Add(_daemon.EndOfSynchronisation());
         }
 
-        while (!_daemon.IsSynchronising && _outbox.TryDequeue(out Action<Daemon>? message))
+        while (!_daemon.IsSynchronising && _outbox.Count > 0)
         {
-            Ring.Messages.Add(message);
+            Ring.Messages.Add(_outbox[0].Deliver);
+            _outbox.RemoveAt(0);
             Cluster.Note(Occasion.MessageSent, _node);
         }
 
@@ -214,6 +223,7 @@ internal sealed class Totem
     {
         if (IsOperational)
         {
+            Stays.LastOrDefault()?.LeftAt = Scheduler.Now;
             Cluster.Note(Occasion.NodeGathers, _node);
         }
 
@@ -300,8 +310,10 @@ internal sealed class Totem
         NodeSet stayed = NodeSet.Of(ring.Origins.Keys.Where(node => ring.Origins[node].Ring == before));
         Deliver(ring.Origins.Values.Where(origin => origin.Ring == before).Max(static origin => origin.Delivered));
         (Ring, _phase, _known, _failed) = (ring, Phase.Operational, ring.Members, default);
+        Stays.Add(new Stay(ring, ring.Members - stayed, before.Members - stayed));
         _delivered = _idleRounds = 0;
         Counters.Rings++;
+        _outbox.RemoveAll(message => message.CanBeLost && Cluster.LosesMessages && Chance.OneIn(2));
         _synchronisedAt = null;
         if (_node.Id == ring.Members.Lowest)
         {

@@ -66,7 +66,7 @@ internal sealed class VoteQuorum(Daemon daemon)
 
     private void Tell(bool isQuorate)
     {
-        IsQuorate = isQuorate;
+        (IsQuorate, daemon.ReportedAt) = (isQuorate, Scheduler.Now);
         daemon.Each<QuorumSession>(static session => session.TellQuorum());
         if (!daemon.IsSynchronising)
         {

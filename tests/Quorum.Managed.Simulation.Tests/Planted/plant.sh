@@ -15,7 +15,7 @@ for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs; do
     case $file in
         */obj/* | */bin/* | */DrawnChange.cs) continue ;;
         # Scheduling/Kernel.cs and Model/Session.cs take the place of these.
-        */ExpiryThread.cs | */ThisProcess.cs | */IpcConnector.cs | */SetupSocket.cs | */UnixSocket.cs) continue ;;
+        */ThisProcess.cs | */IpcConnector.cs | */SetupSocket.cs | */UnixSocket.cs) continue ;;
         */Transports/*/* | */DaemonTransport.cs | */ResponseSpinner.cs | */ConnectionResources.cs) continue ;;
         */SocketWatcher.cs | */FailureExit.cs) continue ;;
     esac
@@ -78,7 +78,8 @@ mkdir -p "$target"
 for name in "${!texts[@]}"; do
     aliases=
     if [[ $name == */ElectionMemory.cs ]]; then
-        aliases='using FileCalls = Quorum.Managed.MachineFile; using RandomAccess = Quorum.Managed.MachineFile;'
+        file=Quorum.Managed.Simulation.Tests.TokenFile
+        aliases="using FileCalls = $file; using RandomAccess = $file;"
     elif [[ $name == Quorum.Managed.Cli/* ]]; then
         aliases='using Quorum.Managed.Programs;'
     fi

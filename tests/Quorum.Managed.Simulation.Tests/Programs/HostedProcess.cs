@@ -27,7 +27,7 @@ internal sealed class HostedProcess(World world, Node node, int number)
         foreach ((BackgroundService service, Job job) in
             host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Zip(Jobs))
         {
-            World.Watch(FollowAsync(service, job));
+            Verdict.Watch(FollowAsync(service, job));
         }
 
         await _stopping.Task;

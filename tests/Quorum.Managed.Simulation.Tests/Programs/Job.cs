@@ -16,6 +16,9 @@ internal enum Habit
     // Answers the cancellation with an exception of its own, as SqlClient does.
     FailsWhenCancelled,
 
+    // Leaves a callback on its token that throws.
+    HasBadCallback,
+
     // Ends when it sees no time left, or no yes, whatever its token says.
     Polls,
 
@@ -43,7 +46,13 @@ internal enum Ending
     ClearlyFinished,
 }
 
-internal sealed class WorkException() : Exception("The work fails.");
+internal sealed class WorkException() : Exception("The work fails.")
+{
+    public Moment ThrownAt { get; } = Scheduler.Now;
+
+    // Whether UnobservedError has got it.
+    public bool IsReported { get; set; }
+}
 
 // One piece of work of a process, with the options under which it runs.
 internal sealed class Job
@@ -114,6 +123,11 @@ internal sealed class Job
             Checker.ReportedLate(stint);
         }
 
+        if (habit == Habit.HasBadCallback && !lost.IsCancellationRequested)
+        {
+            lost.Register(() => throw Process.CreateError());
+        }
+
         try
         {
             if (await StepsAsync(stint, habit))
@@ -130,7 +144,8 @@ internal sealed class Job
             }
             else if (habit != Habit.Polls)
             {
-                await WindDownAsync(World.HasWhims ? habit : Habit.HeedsToken);
+                habit = World.WorkHangs ? Habit.Hangs : World.HasWhims ? habit : Habit.HeedsToken;
+                await WindDownAsync(habit, lost.IsCancellationRequested);
             }
         }
         finally
@@ -206,7 +221,7 @@ internal sealed class Job
         return waiting.IsCompletedSuccessfully;
     }
 
-    private async Task WindDownAsync(Habit habit)
+    private async Task WindDownAsync(Habit habit, bool isCancelled)
     {
         await PauseAsync(
             habit switch
@@ -219,7 +234,7 @@ internal sealed class Job
             CancellationToken.None);
         if (habit == Habit.FailsWhenCancelled)
         {
-            throw new WorkException();
+            throw isCancelled ? Process.CreateError() : new WorkException();
         }
     }
 }

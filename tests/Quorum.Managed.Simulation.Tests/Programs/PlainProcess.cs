@@ -29,7 +29,7 @@ internal sealed class PlainProcess : UserProcess
 
         if (Monitor is not null && ReadsState)
         {
-            World.Watch(WatchAsync(Monitor));
+            Verdict.Watch(WatchAsync(Monitor));
         }
 
         await Task.WhenAll(
@@ -37,10 +37,14 @@ internal sealed class PlainProcess : UserProcess
             .. Jobs.Select(CallAsync),
             Chance.OneIn(12) ? AskTooMuchAsync() : Task.CompletedTask,
             HasQuestions ? new Questions(this).RunAsync(_stop.Token) : Task.CompletedTask,
+            HasQuestions && Election is not null ? new Observer(this).RunAsync(_stop.Token) : Task.CompletedTask,
             World.Setup.HasTwoElections ? new SecondElection(this).RunAsync(_stop.Token) : Task.CompletedTask,
         ]);
         await (Election?.DisposeAsync() ?? default);
         await (Monitor?.DisposeAsync() ?? default);
+        Checker.Require(
+            !Sessions.Exists(session => session.Client == MonitorClient && session.Service == Service.Quorum),
+            $"the monitor of {this} is disposed, and still connected");
         Checker.Disposed(this);
         if (Chance.OneIn(3))
         {
@@ -88,6 +92,9 @@ internal sealed class PlainProcess : UserProcess
                 : Monitor!.RunWhileQuorateAsync(lost => job.WorkAsync(null, lost), job.QuorateOptions, _stop.Token);
             await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Exception? error = call.Exception?.InnerException;
+            Checker.Require(
+                call is not { IsCompletedSuccessfully: true, Result: false } || !job.Restarts,
+                $"a call of {this} returns false, although it has Restart");
             World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && call.Result, error);
             if (error is not (null or WorkException))
             {

@@ -11,6 +11,7 @@ internal sealed class Questions(UserProcess process)
         SharedMemoryDirectory = process.QuestionClient.Directory,
         ConnectTimeout = Timeout * 2,
         RequestTimeout = Timeout,
+        FallBackToV0 = true,
     };
 
     private Checker Checker => process.World.Checker;
@@ -19,13 +20,14 @@ internal sealed class Questions(UserProcess process)
     {
         while (!stop.IsCancellationRequested)
         {
+            Moment asked = Scheduler.Now;
             try
             {
                 await (Chance.OneIn(2) ? AskOnceAsync(stop) : AskTogetherAsync(stop));
             }
             catch (Exception e) when (e is QuorumException or OperationCanceledException)
             {
-                Checker.QuestionFailed(process, e);
+                Checker.QuestionFailed(process, asked, e);
             }
 
             await Job.PauseAsync(Chance.Seconds(0, 4), stop);
@@ -38,8 +40,8 @@ internal sealed class Questions(UserProcess process)
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         Moment asked = Scheduler.Now;
         (SingleAnswer answer, _) =
-            await SingleQuestion.AskOnceAsync(_options, wantsMembers: true, static _ => { }, limit.Token);
-        Checker.Answered(process, asked, answer.Snapshot);
+            await SingleQuestion.AskOnceAsync(_options, wantsMembers: Chance.OneIn(2), static _ => { }, limit.Token);
+        Checker.Answered(process, asked, answer);
     }
 
     private async Task AskTogetherAsync(CancellationToken stop)

@@ -37,11 +37,12 @@ internal abstract class UserProcess : SimulatedProcess
             },
             IncludeVotes = hasRareOptions && Chance.OneIn(2) && setup.Configuration.Option != VoteOption.NoProvider,
             IncludeNames = hasRareOptions && Chance.OneIn(2),
-            UnobservedError = world.Checker.Unobserved,
+            UnobservedError = error => Checker.Unobserved(this, error),
         };
-        if (hasRareOptions && MonitorOptions?.Assurance == QuorumAssurance.Live && Chance.OneIn(3))
+        if (hasRareOptions && MonitorOptions?.Assurance == QuorumAssurance.Live && Chance.OneIn(2)
+            && MonitorOptions.MaxStaleness < setup.Configuration.Timing.Token * 1.6)
         {
-            // A shorter one would allow an outdated yes.
+            // A shorter one would allow an outdated yes, as would a MaxStaleness of twice the token timeout.
             TimeSpan settle = setup.Longest.Exclusion + TimeSpan.FromSeconds(1);
             MonitorOptions = MonitorOptions with { RecoverySettleTime = settle };
         }
@@ -51,7 +52,7 @@ internal abstract class UserProcess : SimulatedProcess
             Source = setup.Sources.Length == 0 ? LeaderSource.Automatic : Chance.Of(setup.Sources),
             Connection = new() { SharedMemoryDirectory = ElectionClient.Directory },
             Value = $"process {number}",
-            UnobservedError = world.Checker.Unobserved,
+            UnobservedError = error => Checker.Unobserved(this, error),
         };
     }
 
@@ -94,7 +95,13 @@ internal abstract class UserProcess : SimulatedProcess
     // A monitor with its lease and its followers, and an election with its lease, its two groups and Pacemaker's key.
     // The connections of a term under Pacemaker can still be open when the next attempt makes its own.
     public int MostConnections => (MonitorOptions is null ? 0 : 6) + (ElectionOptions is null ? 0 : 10)
-        + (World.Setup.HasTwoElections ? 8 : 0) + (HasQuestions ? 4 : 0);
+        + (World.Setup.HasTwoElections ? 8 : 0) + (HasQuestions ? 8 : 0);
+
+    // Errors of its callbacks and handlers that UnobservedError has yet to get.
+    public List<WorkException> Thrown { get; } = [];
+
+    // How often it has heard that the file of tokens cannot be used.
+    public int FileErrors { get; set; }
 
     public bool HasQuestions { get; protected init; }
 
@@ -137,11 +144,19 @@ internal abstract class UserProcess : SimulatedProcess
         : directory == ElectionClient.Directory ? ElectionClient
         : QuestionClient;
 
+    // For code of the program that the library calls, and whose error no call can return. A host logs such errors.
+    public WorkException CreateError()
+    {
+        WorkException error = new() { IsReported = this is HostedProcess };
+        Thrown.Add(error);
+        return error;
+    }
+
     public int TakeDescriptor() => ++_lastDescriptor;
 
     public void Start() => Post(() =>
     {
-        World.Watch(RunAsync());
+        Verdict.Watch(RunAsync());
         Audit();
     });
 
@@ -181,7 +196,7 @@ internal abstract class UserProcess : SimulatedProcess
         World.Checker.Resigns(this);
         if (Election is not null)
         {
-            World.Watch(ResignAsync(Election));
+            Verdict.Watch(ResignAsync(Election));
         }
     }
 
@@ -208,6 +223,13 @@ internal abstract class UserProcess : SimulatedProcess
     protected void Use(QuorumMonitor? monitor, LeaderElection? election)
     {
         (Monitor, Election) = (monitor, election);
+        if (this is PlainProcess && Chance.OneIn(16))
+        {
+            // They come first, and must not keep the other handlers from running.
+            monitor?.Changed += (_, _) => throw CreateError();
+            election?.Changed += (_, _) => throw CreateError();
+        }
+
         monitor?.Changed += (_, snapshot) => World.Checker.Raised(this, snapshot);
         election?.Changed += (_, leader) => RaisedLeader = leader;
         election?.ErrorChanged += error => Error = error;

@@ -17,6 +17,14 @@ internal sealed class World
     {
         Story.Tell(Setup.ToString());
         Cluster = new Cluster(Setup.Configuration);
+        Cluster.LosesMessages = Chance.OneIn(4);
+        if (Setup.HasElection && Chance.OneIn(4))
+        {
+            Node node = Chance.Of(Cluster.Nodes);
+            node.Machine.FileTrouble = Chance.Of(Enum.GetValues<FileTrouble>());
+            Story.Tell($"the file of tokens on {node}: {node.Machine.FileTrouble}");
+        }
+
         Checker = new Checker(this);
         Pacemaker = new Pacemaker(this);
         Cluster.Happened += AuditAtNewRing;
@@ -40,6 +48,9 @@ internal sealed class World
     // Whether work shows its habits. Otherwise it only heeds its token.
     public bool HasWhims { get; set; }
 
+    // Whether all work that is told to stop outlives its grace.
+    public bool WorkHangs { get; set; }
+
     // Whether any work runs that has not been told to stop.
     public bool IsWorking => Processes.Exists(static process => process.IsWorking);
 
@@ -49,7 +60,7 @@ internal sealed class World
     {
         Scheduler.Reset();
         Chance.Begin(seed);
-        Machine.LargestDrift = 0;
+        Machine.Drift = default;
         Story.Begin();
         Verdict.Begin();
     }
@@ -61,7 +72,7 @@ internal sealed class World
         World world = new();
         Faults faults = new(world);
         Task plot = new Plot(world, faults).RunAsync();
-        world.Watch(plot);
+        Verdict.Watch(plot);
         world.Checker.Watch();
         while (!plot.IsCompleted && !Verdict.HasEnded)
         {
@@ -89,13 +100,6 @@ internal sealed class World
         Tally tally = faults.Tally with { EarlyEnds = Verdict.HasEndedEarly ? 1 : 0 };
         return new Outcome(seed, tally, Scheduler.Hash, Verdict.Violation);
     }
-
-    // An exception that nobody expects is a violation.
-    public void Watch(Task task) => task.ContinueWith(
-        static failed => Verdict.Violate(failed.Exception!.InnerException!.ToString()),
-        CancellationToken.None,
-        TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
 
     // A write with this fencing token. Returns whether the store takes it.
     public bool Store(ulong token) => token == (HighestStoredToken = Math.Max(HighestStoredToken, token));

@@ -12,8 +12,10 @@ internal sealed class Machine
     // How far the wall clock has been moved since the election's file was begun.
     private TimeSpan _movedSinceFile;
 
-    // How far the rate of any machine has been from 1 in this run.
-    public static double LargestDrift { get; set; }
+    // How far the rate of any machine has been from 1, in the times that the library can still be measuring.
+    public static double LargestDrift => Scheduler.Now < Drift.MattersUntil ? Drift.Largest : 0;
+
+    public static (double Largest, Moment MattersUntil) Drift { get; set; }
 
     // Of all clocks, against the true time.
     public double Rate { get; private set; } = 1;
@@ -40,7 +42,10 @@ internal sealed class Machine
 
     public byte[] SecondFile { get; set; } = [];
 
-    // The wall clock as it ran when that file was begun. Elections go by it until the machine is started again.
+    public FileTrouble FileTrouble { get; set; }
+
+    // The wall clock as it ran when that file was begun. Elections go by it until the machine is started again. Without
+    // a file each process has its own, and this is the earliest that any can have.
     public DateTimeOffset ClockOfFile => WallClock - _movedSinceFile;
 
     public static DateTimeOffset TrueWallClock => Beginning.AddTicks(Scheduler.Now.Ticks);
@@ -49,16 +54,13 @@ internal sealed class Machine
 
     public TimeSpan TrueLength(TimeSpan time) => new((long)(time.Ticks / Rate));
 
-    public void SetRate(double rate)
-    {
+    public void SetRate(double rate) =>
         (_uptimeThen, _wallClockThen, _since, Rate) = (Uptime, WallClock, Scheduler.Now, rate);
-        LargestDrift = Math.Max(LargestDrift, Math.Abs(rate - 1));
-    }
 
     public void MoveWallClock(TimeSpan by)
     {
         (_wallClockThen, WallClockSetAt) = (_wallClockThen + by, Scheduler.Now);
-        _movedSinceFile += File.Length > 0 ? by : TimeSpan.Zero;
+        _movedSinceFile += File.Length > 0 || (FileTrouble != FileTrouble.None && by.Ticks > 0) ? by : TimeSpan.Zero;
     }
 
     // Nothing on it may read a clock before it wakes.

@@ -156,6 +156,9 @@ internal enum Runner
     // A thread of its own.
     Thread,
 
+    // The same, after a wait that does not count a suspension of the machine.
+    Wait,
+
     // The thread pool, which can be starved.
     Pool,
 

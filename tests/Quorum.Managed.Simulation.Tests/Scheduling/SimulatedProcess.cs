@@ -33,6 +33,11 @@ internal class SimulatedProcess(int number, Machine machine)
     // The locks that its threads hold.
     public List<Lock> Locks { get; } = [];
 
+    public ExpiryState Expiry => field ??= new(this);
+
+    // The files of tokens that it has opened.
+    public List<System.Runtime.InteropServices.SafeHandle> Files { get; } = [];
+
     public ConnectQueue ConnectQueue { get; } = new();
 
     public LeaseGroups LeaseGroups { get; } = new();
@@ -107,13 +112,13 @@ internal class SimulatedProcess(int number, Machine machine)
         Moment now = Scheduler.Now;
         TimeSpan slept = machine.Suspended - step.Suspended;
         step.Suspended = machine.Suspended;
-        if (step.Runner == Runner.Timer && slept > TimeSpan.Zero)
+        if (step.Runner is Runner.Timer or Runner.Wait && slept > TimeSpan.Zero)
         {
             return now + slept;
         }
 
         // A timer that has fired only waits for a thread, so a later suspension does not make it longer.
-        step.Runner = step.Runner == Runner.Timer ? Runner.Pool : step.Runner;
+        step.Runner = step.Runner is Runner.Timer or Runner.Pool ? Runner.Pool : Runner.Thread;
         Moment free = step.Runner == Runner.Thread ? AwakeSince : WellSince;
         if (free > now && step.Runner == Runner.Pool)
         {

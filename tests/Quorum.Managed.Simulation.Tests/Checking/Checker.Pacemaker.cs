@@ -1,0 +1,46 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The promises of processes in a cluster with Pacemaker: docs/pacemaker.md.
+internal sealed partial class Checker
+{
+    // An election looks for Pacemaker this often.
+    private static readonly TimeSpan TimeToNotice = TimeSpan.FromSeconds(5);
+
+    // Since then the process could read all that its daemon says. Null if it cannot now.
+    private static Moment? ServedSince(UserProcess process) => process.Node.Daemon is { IsSteady: true } daemon
+        ? Moment.Later(Moment.Later(daemon.ServesSince, daemon.TroubledUntil), process.WellSince)
+        : null;
+
+    private void CheckCandidate(Client client) => Require(
+        client.Process.ElectionOptions!.Source == LeaderSource.Election
+            || (client.HasFoundNoPacemaker && Cluster.Configuration.Option != VoteOption.TwoNode),
+        $"{client.Process} elects a leader where Pacemaker decides");
+
+    // When a term must end because of Pacemaker; null if nothing says that it must.
+    private static Moment? PacemakerEnds(UserProcess process, LeaderSource source, ulong token)
+    {
+        if (ServedSince(process) is not { } served || process.Node.Daemon is not { } daemon)
+        {
+            return null;
+        }
+
+        if (source == LeaderSource.Pacemaker)
+        {
+            return Pacemaker.Names(daemon, token) ? null : Moment.Later(daemon.KeySetAt, served);
+        }
+
+        return process.ElectionOptions!.Source == LeaderSource.Automatic
+            && process.World.Pacemaker.RunsSince(daemon) is { } since
+                ? Moment.Later(since, served) + WithDrift(TimeToNotice) + Slack
+                : null;
+    }
+
+    // The resource agent waits only for work whose process is in the group, also after a restart of corosync.
+    private static void CheckPresence(Stint stint) => Require(
+        stint is not { Source: LeaderSource.Pacemaker, EndedAt: null }
+            || !(Now - ServedSince(stint.Process) > TimeSpan.FromSeconds(1))
+            || stint.Process.Node.Daemon!.TroubledUntil > Now - LongestPause
+            || stint.Process.Sessions.Exists(static session =>
+                session is CpgSession { HasEnded: false } group && (group.IsJoining || group.Group == Pacemaker.Key)),
+        $"{stint} runs, and Pacemaker's agent cannot see it");
+}

@@ -1,0 +1,100 @@
+using Microsoft.Win32.SafeHandles;
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Ipc.Interop;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// What can be wrong with the elections' files on a machine. Those up to NoStatus hold numbers that were made up.
+internal enum FileTrouble
+{
+    None,
+    OfOtherUser,
+    WritableByOthers,
+    NotRegular,
+    NoStatus,
+    CannotBeOpened,
+    NoDirectory,
+    ReadOnly,
+    DiskIsFull,
+}
+
+// The files of tokens in a machine's /dev/shm. plant.sh gives this class to ElectionMemory in place of FileCalls and
+// RandomAccess.
+internal static class TokenFile
+{
+    private const int OwnerMayWrite = 0x1a4;
+    private const int AllMayWrite = 0x1b6;
+    private const int First = 1;
+    private const int Second = 2;
+
+    private static readonly byte[] MadeUp =
+        System.Text.Encoding.ASCII.GetBytes($" {Strangers.MadeUpToken:D20} {Strangers.MadeUpToken:D20}");
+
+    private static Machine Machine => Scheduler.Current!.Machine;
+
+    private static FileTrouble Trouble => Machine.FileTrouble;
+
+    public static int OpenDirectory(SafeFileHandle? parent, string name, out SafeFileHandle directory)
+    {
+        directory = new SafeFileHandle();
+        return Trouble == FileTrouble.NoDirectory ? Errno.ENOENT : 0;
+    }
+
+    public static int OpenFile(SafeFileHandle? directory, string name, out SafeFileHandle file, bool canWrite = true)
+    {
+        Checker.Require(Trouble != FileTrouble.NoDirectory, $"{Scheduler.Current} uses a directory that is not open");
+        int error = Trouble == FileTrouble.CannotBeOpened || (Trouble == FileTrouble.ReadOnly && canWrite)
+            ? Errno.EACCES
+            : 0;
+        file = new SafeFileHandle(error != 0 ? -1 : name == UserProcess.Candidates ? First : Second, ownsHandle: false);
+        if (error == 0)
+        {
+            Scheduler.Current!.Files.Add(file);
+        }
+
+        return error;
+    }
+
+    public static int Status(SafeFileHandle file, out FileStatus status)
+    {
+        status = new FileStatus(
+            (int)(Trouble == FileTrouble.NotRegular ? FileType.Socket : FileType.Regular)
+                | (Trouble == FileTrouble.WritableByOthers ? AllMayWrite : OwnerMayWrite),
+            Trouble == FileTrouble.OfOtherUser ? TrustedPeer.OwnUid + 1 : 0,
+            1);
+        return Trouble == FileTrouble.NoStatus ? Errno.ENOMEM : 0;
+    }
+
+    public static int Read(SafeFileHandle file, Span<byte> bytes, long offset)
+    {
+        Checker.Require(!file.IsInvalid && !file.IsClosed, $"{Scheduler.Current} reads a file that is not open");
+        byte[] content = Trouble is > FileTrouble.None and <= FileTrouble.NoStatus ? MadeUp
+            : file.DangerousGetHandle() == First ? Machine.File
+            : Machine.SecondFile;
+        content.CopyTo(bytes);
+        return content.Length;
+    }
+
+    public static void Write(SafeFileHandle file, byte[] bytes, long offset)
+    {
+        if (Trouble == FileTrouble.DiskIsFull)
+        {
+            throw new IOException("No space left on device");
+        }
+
+        Checker.Require(Trouble == FileTrouble.None, $"{Scheduler.Current} writes a file that it may not use");
+        if (Scheduler.Current!.IsDead)
+        {
+            return;
+        }
+
+        if (file.DangerousGetHandle() == First)
+        {
+            Machine.File = bytes;
+        }
+        else
+        {
+            Machine.SecondFile = bytes;
+        }
+    }
+}
