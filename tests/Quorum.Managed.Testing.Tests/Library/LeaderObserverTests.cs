@@ -96,6 +96,53 @@ public sealed class LeaderObserverTests
         Assert.CatchAsync<OperationCanceledException>(() => run);
     }
 
+    [Test]
+    public async Task List_has_elections_without_a_leader_and_those_that_only_Pacemaker_knows()
+    {
+        CorosyncConnectionOptions connection = PatientOptions.At(OptionsFor(1, default).Connection.Endpoint);
+        _nodes.Simulators.First().SetKey("quorum_managed.leader.named", CmapValue.Of("unreadable"));
+        await using CpgConnection candidate = await CpgConnection.ConnectAsync(
+            PatientOptions.At(OptionsFor(2, default).Connection.Endpoint));
+        await candidate.JoinAsync("quorum_managed.election.elected");
+
+        IReadOnlyDictionary<string, LeaderInfo?> leaders =
+            await Wait.ForAsync(LeaderElection.GetLeadersAsync(connection));
+
+        Assert.That(leaders.Keys, Is.EqualTo(new[] { "elected", "named" }));
+        Assert.That(leaders.Values, Has.All.Null);
+    }
+
+    [Test]
+    public async Task Notice_that_corosync_did_not_take_in_time_is_sent_later()
+    {
+        QuorumSimulator node = _nodes.Simulators.First();
+        node.SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=7 since=1"));
+        SuspendableTimeProvider time = new();
+        TimeSpan second = TimeSpan.FromSeconds(1);
+        LeaderElectionOptions options = OptionsFor(1, LeaderSource.Pacemaker);
+        await using LeaderElection chosen =
+            new(_name, options with { Connection = options.Connection with { RequestTimeout = second * 2 } }, time);
+        await using LeaderElection observer = new(_name, OptionsFor(2, LeaderSource.Pacemaker));
+        chosen.Start();
+        await PassUntilAsync(() => chosen.Leader is not null, "the notice");
+
+        using (node.Inject(SimulatorFault.FlowControl()))
+        {
+            observer.Start();
+            await Wait.UntilAsync(() => time.IsArmed(second, second), "the pause after the failure");
+        }
+
+        await PassUntilAsync(() => observer.Leader is not null, "the notice for the new member");
+
+        Task PassUntilAsync(Func<bool> condition, string what) => Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(second);
+                return condition();
+            },
+            what);
+    }
+
     // Fifty observers would answer each process that joins with fifty messages.
     [Test]
     public async Task Only_a_process_that_has_led_reports_that()

@@ -8,6 +8,32 @@ public sealed class ElectionConnectorTests
 {
     private static readonly QuorumException Refused = new(CorosyncError.Access, 13, IpcStage.Authenticate, "refused");
 
+    // Work that still runs for Pacemaker's leader must be back in its group before the resource agent looks there.
+    [Test]
+    public async Task Pauses_stay_short_while_corosync_does_not_run_and_end_with_a_success()
+    {
+        SuspendableTimeProvider time = new();
+        ElectionConnector connector = new(new CorosyncConnectionOptions(), time);
+        QuorumException away = new(CorosyncError.TryAgain, Errno.ECONNREFUSED, IpcStage.Connect, "away");
+        TimeSpan longest = TimeSpan.FromMilliseconds(250);
+        Assert.ThrowsAsync<QuorumException>(() => connector.ConnectAsync<int>(_ => throw away, default));
+
+        for (int attempt = 2; attempt <= 8; attempt++)
+        {
+            Task<int> connecting = connector.ConnectAsync(_ => attempt < 8 ? throw away : Task.FromResult(1), default);
+            Assert.That(time.IsArmed(attempt < 5 ? longest / 5 : longest, attempt < 3 ? longest / 2 : longest));
+            time.Advance(longest);
+            await Wait.ForAsync(Task.WhenAny(connecting));
+            Assert.That(connecting.Exception?.InnerException, attempt < 8 ? Is.SameAs(away) : Is.Null);
+        }
+
+        Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(connector.ConnectAsync<int>(_ => throw away, default)));
+        using CancellationTokenSource stop = new();
+        _ = connector.ConnectAsync(_ => Task.FromResult(1), stop.Token);
+        Assert.That(time.IsArmed(longest / 5, longest / 2));
+        await stop.CancelAsync();
+    }
+
     // corosync writes a line into its log for each attempt. A monitor pauses for 2.5 s to 5 s between two.
     [Test]
     public async Task Refused_election_tries_no_more_often_than_a_monitor()

@@ -1,0 +1,157 @@
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+public sealed class PeriodWorkTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [TestCase(1.5, "Use a shorter grace, or a longer totem.consensus.")]
+    [TestCase(2, "Use a shorter grace.")]
+    public void Refusal_of_a_grace_advises_other_timeouts_only_if_they_would_help(double grace, string advice) =>
+        Assert.That(PeriodWork.GraceTooLong("the term", Second * grace, Second, Second * 2)?.Message, Does.EndWith(advice));
+
+    [Test]
+    public void Work_whose_call_was_cancelled_never_starts()
+    {
+        bool hasStarted = false;
+        PeriodWork work = WorkOf(_ => Task.FromResult(hasStarted = true), new SuspendableTimeProvider());
+
+        // The start and the cancellation race on the thread pool.
+        for (int round = 0; round < 200; round++)
+        {
+            Assert.CatchAsync<OperationCanceledException>(() => work.RunAsync(new Period(), new(canceled: true)));
+        }
+
+        Assert.That(hasStarted, Is.False);
+    }
+
+    [Test]
+    public void Call_that_is_cancelled_throws_although_its_work_returns()
+    {
+        using CancellationTokenSource stop = new();
+        PeriodWork work = WorkOf(_ => stop.CancelAsync(), new SuspendableTimeProvider());
+
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(work.RunAsync(new Period(), stop.Token)));
+    }
+
+    [Test]
+    public async Task Work_does_not_start_if_its_period_ends_while_it_waits_for_a_thread()
+    {
+        bool hasStarted = false;
+        PeriodWork work = WorkOf(_ => Task.FromResult(hasStarted = true), new SuspendableTimeProvider());
+
+        Assert.That(await Wait.ForAsync(work.RunAsync(new Period { LooksLeft = 1 }, default)), Is.Null);
+        Assert.That(hasStarted, Is.False);
+    }
+
+    [Test]
+    public async Task Work_that_ends_after_a_loss_that_only_users_could_see_has_not_finished()
+    {
+        Period period = new();
+        CancellationToken token = default;
+        PeriodWork work = WorkOf(
+            lost =>
+            {
+                (token, period.IsLost) = (lost, true);
+                return Task.CompletedTask;
+            },
+            new SuspendableTimeProvider());
+
+        Assert.That(await Wait.ForAsync(work.RunAsync(period, default)), Is.False);
+        Assert.That(token.IsCancellationRequested, Is.True);
+    }
+
+    // The clock of a test says nothing about the thread pool.
+    [Test]
+    public async Task Work_that_outlives_its_grace_on_the_clock_of_a_test_does_not_blame_the_thread_pool()
+    {
+        SuspendableTimeProvider time = new();
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource end = new();
+        Period period = new();
+        PeriodWork work = WorkOf(_ => Task.WhenAll(stop.CancelAsync(), end.Task), time);
+        Task<bool?> run = work.RunAsync(period, stop.Token);
+
+        await Wait.UntilAsync(() => time.IsArmed(Second, Second), "the timer of the grace");
+        time.Advance(Second);
+
+        TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        Assert.That(error?.Message, Does.Contain("after the period ended").And.EndWith("end it."));
+        Assert.That((work.OverdueIn, work.IsSimulated, work.Ended.IsCompleted), Is.EqualTo((period, true, false)));
+        end.SetResult();
+    }
+
+    [Test]
+    public void Token_of_work_that_finishes_just_after_the_loss_is_cancelled()
+    {
+        using CancellationTokenSource early = new();
+        using CancellationTokenSource late = new();
+        FinishedWork finished = new();
+        finished.Keep(early, null);
+        Assert.That(early.IsCancellationRequested, Is.False);
+
+        finished.Lose(null);
+        finished.Keep(late, null);
+
+        Assert.That((early.IsCancellationRequested, late.IsCancellationRequested), Is.EqualTo((true, true)));
+    }
+
+    [Test]
+    public async Task Quorate_period_is_lost_at_once_and_has_ended_with_the_one_before()
+    {
+        using MonitorIdentity identity = MonitorIdentity.Take("period");
+        using MonitorCore core = new(new() { Identity = identity }, new SuspendableTimeProvider(), static _ => { });
+        QuoratePeriod before = new(core, default, null);
+        QuoratePeriod period = new(core, default, before);
+
+        period.Close(isLost: true, null);
+        Assert.That((period.IsLost, period.Name), Is.EqualTo((true, "the quorate period")));
+        await Wait.UntilAsync(() => period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested, "both");
+        Assert.That(period.HasEnded, Is.False);
+
+        before.Close(isLost: true, null);
+        await Wait.UntilAsync(() => period.HasEnded, "the end");
+    }
+
+    [Test]
+    public void Others_may_act_after_a_term_was_lost_and_not_after_its_leader_has_resigned()
+    {
+        SharedTerm resigned = new("billing", new FakeTerm(1, null));
+        SharedTerm refused = new("billing", new FakeTerm(1, null));
+        FakeTerm source = new(1, null);
+        SharedTerm ended = new("billing", source);
+
+        resigned.Stop();
+        refused.Lose();
+        source.Lose();
+
+        Assert.That((resigned.OthersMayAct, refused.OthersMayAct, ended.OthersMayAct), Is.EqualTo((false, true, true)));
+        Assert.That(new[] { resigned, refused, ended }.Select(static term => term.TryEnter()), Has.All.False);
+    }
+
+    private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
+        new(work, Second, stopsInTime: false, time, null) { Owner = time };
+
+    private sealed class Period : IActingPeriod
+    {
+        public string Name => "the period";
+
+        // It lasts for this many readings of Lasts.
+        public int LooksLeft { get; set; } = int.MaxValue;
+
+        public bool Lasts => LooksLeft-- > 0;
+
+        public CancellationToken Lost => default;
+
+        public bool IsLost { get; set; }
+
+        public bool IsSimulated => true;
+
+        public TimeSpan? LeastLeft => null;
+
+        public FinishedWork? Finished { get; } = new();
+
+        public Moment? RenewEnd() => null;
+    }
+}

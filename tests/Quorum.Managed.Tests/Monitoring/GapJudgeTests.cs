@@ -1,0 +1,104 @@
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+// The rules of the judge that GapTests cannot tell apart through the evaluator.
+public sealed class GapJudgeTests
+{
+    private static readonly TokenTiming Timing = LeaseScene.TimingOf(3000, 3600, 700);
+
+    private SuspendableTimeProvider _time = null!;
+    private ulong _tokens;
+
+    [SetUp]
+    public void CreateClock() => _time = new SuspendableTimeProvider();
+
+    [TestCase(500, false, 500)]
+    [TestCase(2000, false, 750)]
+    [TestCase(2000, true, 2000)]
+    [TestCase(5000, true, 3000)]
+    public void Gap_is_the_token_timeout_without_a_record_and_never_above_MaxStaleness(
+        int staleness, bool isMissing, int gap)
+    {
+        GapJudge judge = Connect(new() { MaxStaleness = TimeSpan.FromMilliseconds(staleness) });
+
+        judge.Answered(true, null, new StallReading(isMissing ? null : default(StallRecord), isMissing, _time.Now()), null);
+
+        Assert.That(judge.Gap, Is.EqualTo(TimeSpan.FromMilliseconds(gap)));
+    }
+
+    [TestCase(false, "counts only after its timeouts")]
+    [TestCase(true, "may have formed a ring without this one")]
+    public void Doubt_about_a_record_that_cannot_be_read_says_what_follows(bool asksOnce, string text)
+    {
+        GapJudge judge = Connect(new() { AsksOnce = asksOnce });
+
+        judge.Answered(true, null, new StallReading(null, IsMissing: false, _time.Now()), null);
+
+        Assert.That(judge.Doubt, Does.Contain(text));
+    }
+
+    [TestCase(true, true, false)]
+    [TestCase(true, false, true)]
+    [TestCase(false, true, true)]
+    public void Token_alone_ends_the_doubt_only_if_no_stall_has_a_date(bool isFirstUndated, bool isSecondUndated, bool waits)
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isFirstUndated);
+        judge.Resumed(isSecondUndated);
+
+        Answer(judge);
+        Answer(judge);
+
+        Assert.That(judge.IsPending, Is.EqualTo(waits));
+    }
+
+    [Test]
+    public void Token_that_came_before_another_stall_or_silence_does_not_count([Values] bool isStall)
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: true);
+        Answer(judge);
+
+        if (isStall)
+        {
+            judge.Resumed(isUndated: true);
+        }
+        else
+        {
+            judge.Silent(Request());
+        }
+
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.True);
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    [Test]
+    public void Stall_that_was_judged_is_no_reason_for_doubt_in_the_next_gap()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: true);
+        Answer(judge);
+        Answer(judge);
+
+        judge.Silent(Request());
+
+        Assert.That((judge.IsPending, judge.Doubt, judge.Basis), Is.EqualTo((true, (string?)null, QuorumBasis.None)));
+    }
+
+    private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
+
+    private GapJudge Connect(QuorumMonitorOptions options)
+    {
+        GapJudge judge = new(options, _time);
+        judge.Connected(Request());
+        judge.TimingRead(Timing);
+        return judge;
+    }
+
+    // A yes, with an empty record and one more token.
+    private void Answer(GapJudge judge) => judge.Answered(
+        true, null, new StallReading(default(StallRecord), false, _time.Now()), new TokenState(++_tokens, 1, 1, 1));
+}
