@@ -59,6 +59,16 @@ internal sealed partial class Checker
         }
     }
 
+    // docs/leader.md: "the call fails at the start, on every node".
+    public void AskedForLongGrace(UserProcess process, Moment asked, Task call)
+    {
+        AskedTooMuch(process, call);
+        Require(
+            Now - asked < TimeSpan.FromSeconds(1) || !IsCalmSince(process, asked)
+                || !(process.ElectionClient.Steady?.Since < asked) || process.Node.Daemon!.Totem.Ring.WholeAt < asked,
+            $"{process} asks for a grace that fits no term, and is not refused at the start");
+    }
+
     public void SecondTermEnds(UserProcess process) =>
         _secondTerm = _secondTerm?.Process == process && !process.IsDead ? null : _secondTerm;
 

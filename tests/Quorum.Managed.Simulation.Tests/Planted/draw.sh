@@ -3,7 +3,7 @@
 # until the first of 200 seeds finds it. It works on a copy of the repository in DIRECTORY, which must not exist.
 #
 #   draw.sh SEED COUNT DIRECTORY    DIRECTORY/changes.txt lists the changes, and found.txt what became of each
-#   draw.sh --unit DIRECTORY N...   runs the unit tests with each of these changes
+#   draw.sh --unit DIRECTORY N...   runs the unit tests with each of these changes. 0 is no change
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 simulation=tests/Quorum.Managed.Simulation.Tests
@@ -18,24 +18,31 @@ build() { # PROJECT
     fi
 }
 
+# Leaves out the long tests of the simulator, the transports and the samples.
+run_unit_tests() { # CHANGE PROJECT...
+    local filter='TestCategory!=Rare' name project result=passes
+    for name in Explanation .LoadTests Hostile RealDaemon Soak Story Fence Sample Native RandomClient; do
+        filter+="&FullyQualifiedName!~$name"
+    done
+    for project in "${@:2}"; do
+        if ! DRAWN_CHANGE=$1 dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --filter "$filter" \
+            --blame-hang-timeout 90s --blame-hang-dump-type none -- NUnit.StopOnError=true >"unit-$1.log" 2>&1; then
+            result="fails: $(grep -m 1 -E '^ +Failed |aborted' "unit-$1.log" || true)"
+            break
+        fi
+    done
+    printf '%s\t%s\n' "$1" "$result"
+}
+
 if [[ ${1-} == --unit && $# -ge 3 ]]; then
     cd "$2"
     projects=(Quorum.Managed.Tests Quorum.Managed.Testing.Tests Quorum.Managed.Hosting.Tests)
     for project in "${projects[@]}"; do
         build "tests/$project"
     done
-    for change in "${@:3}"; do
-        result=passes
-        for project in "${projects[@]}"; do
-            if ! DRAWN_CHANGE=$change dotnet test "tests/$project/bin/Release/net10.0/$project.dll" \
-                --filter 'TestCategory!=Rare' --blame-hang-timeout 90s --blame-hang-dump-type none \
-                -- NUnit.StopOnError=true >"unit-$change.log" 2>&1; then
-                result="fails: $(grep -m 1 -E '^ +Failed |aborted' "unit-$change.log" || true)"
-                break
-            fi
-        done
-        printf '%s\t%s\n' "$change" "$result" | tee -a unit.txt
-    done
+    # The tests mostly wait.
+    export -f run_unit_tests
+    printf '%s\n' "${@:3}" | xargs -P 3 -I '{}' bash -c 'run_unit_tests "$@"' _ '{}' "${projects[@]}" | tee -a unit.txt
 elif [[ $# == 3 && $1 == [0-9]* && $2 == [1-9]* ]]; then
     mkdir "$3"
     copy=$(cd "$3" && pwd)

@@ -12,9 +12,17 @@ internal sealed class SecondElection(UserProcess process)
             {
                 using CancellationTokenSource over = new(Chance.Seconds(0, Chance.Of(1, 30)), TimeProvider.System);
                 using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, stop);
-                Task call = election.RunWhileLeaderAsync(WorkAsync, null, end.Token);
+
+                // This grace fits no term.
+                RunWhileLeaderOptions? tooLong = Chance.OneIn(5) ? new() { Grace = TimeSpan.FromSeconds(2) } : null;
+                Moment asked = Scheduler.Now;
+                Task call = election.RunWhileLeaderAsync(WorkAsync, tooLong, end.Token);
                 await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (call.Exception?.InnerException is { } error and not TimeoutException)
+                if (tooLong is not null)
+                {
+                    process.World.Checker.AskedForLongGrace(process, asked, call);
+                }
+                else if (call.Exception?.InnerException is { } error and not TimeoutException)
                 {
                     Verdict.Violate($"the second election of {process} fails: {error}");
                 }
