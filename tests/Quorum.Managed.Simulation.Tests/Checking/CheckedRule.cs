@@ -2,9 +2,9 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises of one candidate to the others: docs/design.md, "Why there are never two". Each is a second safeguard
-// behind the others, so a broken one hardly ever shows as two leaders. The build puts this type between ElectionMember
-// and its rule (Planted/seams.txt), where it sees what the candidate has read and said. Its times are the machine's.
+// The promises of one candidate to the others: docs/design.md, "Leaders". Each is a second safeguard behind the others,
+// so a broken one hardly ever shows as two leaders. The build puts this type between ElectionMember and its rule
+// (Planted/seams.txt), where it sees what the candidate has read and said. Its times are the machine's.
 internal sealed class CheckedRule(ElectionClock clock)
 {
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
