@@ -165,7 +165,8 @@ internal sealed partial class Checker
         if (process.Node.Daemon is not { } daemon
             || (world.Pacemaker.HasStarted && _lastTerm?.Source == LeaderSource.Election)
             || (process.Monitor is not null && process.MonitorClient.Steady is null)
-            || (process.Election is not null && Leader is null && !world.Pacemaker.IsServedBy(process)))
+            || (process.Election is not null && Leader is null
+                && (_commands.Count > 0 || !world.Pacemaker.IsServedBy(process))))
         {
             return Now;
         }
