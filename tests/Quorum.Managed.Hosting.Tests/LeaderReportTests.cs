@@ -71,6 +71,34 @@ public sealed class LeaderReportTests
             logs.GetSnapshot().Where(static line => line.Id.Id == 14).Select(static line => line.Message);
     }
 
+    // The look for Pacemaker can fail, and report that, between two terms of one member.
+    [Test]
+    public async Task Member_without_a_problem_ends_the_error_that_its_candidacy_had_before()
+    {
+        SuspendableTimeProvider time = new();
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        string name = "test-" + Guid.NewGuid().ToString("N");
+        LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
+        options = options with { Connector = new ElectionConnector(options.Connection, time) };
+        await using ElectionMember member =
+            await ElectionMember.JoinAsync(name, options, time, null, static _ => { }, default);
+        File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
+        Exception? error = new IOException("cmap has refused this process.");
+
+        Task leading =
+            member.LeadAsync(new Candidacy(0, null, reported => Volatile.Write(ref error, reported)), default);
+
+        await Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(10));
+                return Volatile.Read(ref error) is null;
+            },
+            "the end of the error");
+        await member.DisposeAsync();
+        await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     [Test]
     public async Task Metrics_count_the_terms_and_say_whether_this_process_leads()
     {

@@ -41,6 +41,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private Moment _termBegan;
     private Moment _candidateUntil;
     private NodeList _ring;
+    private Candidacy? _reportedTo;
     private string? _problem;
 
     private ElectionMember(
@@ -411,12 +412,14 @@ internal sealed class ElectionMember : IAsyncDisposable
             : null;
     }
 
-    // A problem can be known before LeadAsync is called, and must not count as reported then.
+    // Each candidacy gets a first report in any case. A problem can be older than the candidacy, and an error that the
+    // candidacy had before it came here is over.
     private void Report(QuorumException? problem)
     {
-        if (_candidacy is { } candidacy && !string.Equals(problem?.Message, _problem, StringComparison.Ordinal))
+        if (_candidacy is { } candidacy && (!ReferenceEquals(candidacy, _reportedTo)
+            || !string.Equals(problem?.Message, _problem, StringComparison.Ordinal)))
         {
-            _problem = problem?.Message;
+            (_reportedTo, _problem) = (candidacy, problem?.Message);
             candidacy.Report(problem);
         }
     }

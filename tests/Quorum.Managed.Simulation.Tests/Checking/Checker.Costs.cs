@@ -21,8 +21,8 @@ internal sealed partial class Checker
             (client.TriedAt, client.IsConnecting) = (Now, false);
         }
 
-        // An election has two loops with pauses of a second, beside the monitor of its lease.
-        double most = client.IsElection && service != Service.Quorum ? 16 + (8 * (Now - since).TotalSeconds)
+        // An election has two loops with pauses of a second, and a new monitor each time that it joins.
+        double most = client.IsElection ? 16 + (8 * (Now - since).TotalSeconds)
             : (service == Service.Cmap ? 2 : 1) * (8 + ((Now - since) / (LastPause / 2)));
         Require(
             count <= most || client == process.QuestionClient || (client.IsElection && HasManyMonitors),

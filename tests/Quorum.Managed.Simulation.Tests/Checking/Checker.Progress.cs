@@ -111,7 +111,7 @@ internal sealed partial class Checker
             _ when options.RecoverySettleTime is { } settle => settle,
             QuorumAssurance.Live when daemon.HasStalled || Cluster.Configuration.IsOld
                 || client.Process.Machine.Suspended > TimeSpan.Zero =>
-                longest.Exclusion + TimeSpan.FromSeconds(1.5),
+                longest.Exclusion + longest.Hold + TimeSpan.FromSeconds(1.5),
             _ => TimeSpan.FromSeconds(0.3),
         };
 
@@ -171,9 +171,9 @@ internal sealed partial class Checker
             return Now;
         }
 
-        // A request for votes or names can time out while the process stands still.
+        // A request for votes or names can time out while the process or the daemon stands still.
         bool follows = process.MonitorOptions is { IncludeVotes: true } or { IncludeNames: true };
-        Moment failed = Moment.Later(follows ? process.WellSince : null, daemon.TroubledUntil);
+        Moment failed = Moment.Later(follows ? ServedSince(process) : null, daemon.TroubledUntil);
 
         // It can be suspended before it takes note of a refusal.
         failed = daemon.CmapRefusedUntil > process.ConnectedAt
@@ -214,7 +214,11 @@ internal sealed partial class Checker
         if (!world.Setup.CanHaveLeader || !mayAct)
         {
             bool hasReason = daemon is null || !world.Setup.CanHaveLeader;
-            return process.RaisedLeader is not null && world.Setup.PacemakerStart is null ? " names a former leader"
+
+            // After a clean shutdown a term lasts as long as its lease, with or without quorum.
+            bool hasLeader = daemon is not null && Leader?.Node.Daemon?.Totem.Ring == daemon.Totem.Ring;
+            return process.RaisedLeader is not null && world.Setup.PacemakerStart is null && !hasLeader
+                    ? " names a former leader"
                 : hasReason && process.Error is null ? " does not say why nobody leads"
                 : null;
         }

@@ -102,7 +102,7 @@ internal sealed partial class Checker
         Require(
             now is not { IsQuorate: true, IsChanging: false, IsExclusive: null } || last.IsQuorate || options.AsksOnce
                 || Cluster.Configuration.Lack == Lack.NodeList
-                || process.Node.Daemon is not { HasStalled: false } daemon
+                || process.Node.Daemon is not { IsSteady: true } daemon || daemon.ServesSince > process.ConnectedAt
                 || Moment.Later(daemon.TroubledUntil, process.WellSince) > process.ConnectedAt - LongestPause
                 || client.FirstRing?.Ring != daemon.Totem.Ring || client.FirstRing.Value.IsChanging,
             $"the first yes of {process} does not say whether it is exclusive");

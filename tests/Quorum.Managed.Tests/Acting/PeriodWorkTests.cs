@@ -9,7 +9,8 @@ public sealed class PeriodWorkTests
     [TestCase(1.5, "Use a shorter grace, or a longer totem.consensus.")]
     [TestCase(2, "Use a shorter grace.")]
     public void Refusal_of_a_grace_advises_other_timeouts_only_if_they_would_help(double grace, string advice) =>
-        Assert.That(PeriodWork.GraceTooLong("the term", Second * grace, Second, Second * 2)?.Message, Does.EndWith(advice));
+        Assert.That(
+            PeriodWork.GraceTooLong("the term", Second * grace, Second, Second * 2)?.Message, Does.EndWith(advice));
 
     [Test]
     public void Work_whose_call_was_cancelled_never_starts()
@@ -107,7 +108,8 @@ public sealed class PeriodWorkTests
 
         period.Close(isLost: true, null);
         Assert.That((period.IsLost, period.Name), Is.EqualTo((true, "the quorate period")));
-        await Wait.UntilAsync(() => period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested, "both");
+        await Wait.UntilAsync(
+            () => period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested, "both tokens");
         Assert.That(period.HasEnded, Is.False);
 
         before.Close(isLost: true, null);

@@ -72,7 +72,8 @@ public sealed class RingExitTests
         List<bool> forming = [];
 
         // The reading that first shows a ring can be torn, so the one after it is the base.
-        foreach (TokenState counters in new[] { First, First, Gathering, Gathering, NextRing with { GatherEntered = 9 } })
+        TokenState torn = NextRing with { GatherEntered = 9 };
+        foreach (TokenState counters in new[] { First, First, Gathering, Gathering, torn })
         {
             ring.Add(counters);
             forming.Add(ring.IsForming);

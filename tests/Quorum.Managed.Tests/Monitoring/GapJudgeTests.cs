@@ -22,7 +22,8 @@ public sealed class GapJudgeTests
     {
         GapJudge judge = Connect(new() { MaxStaleness = TimeSpan.FromMilliseconds(staleness) });
 
-        judge.Answered(true, null, new StallReading(isMissing ? null : default(StallRecord), isMissing, _time.Now()), null);
+        StallRecord? record = isMissing ? null : default(StallRecord);
+        judge.Answered(true, null, new StallReading(record, isMissing, _time.Now()), null);
 
         Assert.That(judge.Gap, Is.EqualTo(TimeSpan.FromMilliseconds(gap)));
     }
@@ -41,7 +42,8 @@ public sealed class GapJudgeTests
     [TestCase(true, true, false)]
     [TestCase(true, false, true)]
     [TestCase(false, true, true)]
-    public void Token_alone_ends_the_doubt_only_if_no_stall_has_a_date(bool isFirstUndated, bool isSecondUndated, bool waits)
+    public void Token_alone_ends_the_doubt_only_if_no_stall_has_a_date(
+        bool isFirstUndated, bool isSecondUndated, bool waits)
     {
         GapJudge judge = Connect(new());
         judge.Resumed(isFirstUndated);
