@@ -63,7 +63,8 @@ internal sealed partial class Checker
     {
         UserProcess process = client.Process;
         (Moment since, int requestsBefore, int connectsBefore, bool wasCalm) = client.Counted;
-        bool isCalm = client.Published is { Snapshot.IsQuorate: true } && IsCalm(client) && _changedAt < Now;
+        bool isCalm = client.Published is { Snapshot.IsQuorate: true } && IsCalm(client) && _changedAt < Now
+            && Cluster.Network.IsWhole;
         if (isCalm == wasCalm && Now - since < Window)
         {
             return;
@@ -72,7 +73,7 @@ internal sealed partial class Checker
         (int requests, int connects) = (client.Requests - requestsBefore, client.Connects - connectsBefore);
         client.Counted = (Now, client.Requests, client.Connects, isCalm);
         Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
-        if (!isCalm || !wasCalm || _changedAt > since || process.Node.Daemon!.StartedAt + LongestPause > since
+        if (!isCalm || !wasCalm || _changedAt > since || process.Node.Daemon!.ServesSince + LongestPause > since
             || (client.IsElection && world.Setup.HasTwoElections))
         {
             return;
@@ -82,10 +83,13 @@ internal sealed partial class Checker
         QuorumMonitorOptions options = client.Published!.Value.Options;
         bool isLeased = options.Assurance == QuorumAssurance.Leased;
         double most = (Window.TotalSeconds * (isLeased ? 11 * world.Setup.Haste : 6)) + (client.IsElection ? 15 : 0)
-            + ((isLeased ? 1 : 0) + (options.IncludeNames ? 2 : 0)) * (20 + (6 * Cluster.Nodes.Length));
-        Require(requests < most, $"{process} sends {requests} requests in 5 s while all is well");
+            + (((isLeased ? 1 : 0) + (options.IncludeNames ? 2 : 0)) * (20 + (6 * Cluster.Nodes.Length)));
         Require(
-            connects == 0 || world.Setup.PacemakerStart is not null, $"{process} connects again while all is well");
+            requests < (world.HasHadBursts ? 2 * most : most),
+            $"{process} sends {requests} requests in 5 s while all is well");
+        Require(
+            connects == 0 || world.HasHadBursts || world.Setup.PacemakerStart is not null,
+            $"{process} connects again while all is well");
         int open = process.Sessions.Count(session => session.Client == client);
         Require(
             client.IsElection

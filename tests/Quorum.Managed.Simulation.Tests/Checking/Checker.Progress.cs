@@ -145,7 +145,7 @@ internal sealed partial class Checker
                 string? text = WhatIsMissing(process, quietSince);
                 missing = missing.Text is null ? (text, process) : missing;
                 Require(
-                    text is null
+                    text is null || world.HasHadBursts
                         || !(process.Node.Daemon?.Totem.Ring.WholeAt - ReadySince(process, quietSince) > TimeToFollow),
                     $"{process} has had all that it needs for {TimeToFollow}, and{text}");
             }
@@ -163,6 +163,7 @@ internal sealed partial class Checker
     private Moment ReadySince(UserProcess process, Moment quietSince)
     {
         if (process.Node.Daemon is not { } daemon
+            || (process is ExecProcess exec && exec.AwakeSince > exec.Ended?.At)
             || (world.Pacemaker.HasStarted && _lastTerm?.Source == LeaderSource.Election)
             || (process.Monitor is not null && process.MonitorClient.Steady is null)
             || (process.Election is not null && Leader is null
@@ -174,19 +175,13 @@ internal sealed partial class Checker
         // A request for votes or names can time out while the process or the daemon stands still.
         bool follows = process.MonitorOptions is { IncludeVotes: true } or { IncludeNames: true };
         Moment failed = Moment.Later(follows ? ServedSince(process) : null, daemon.TroubledUntil);
-
-        // It can be suspended before it takes note of a refusal.
-        failed = daemon.CmapRefusedUntil > process.ConnectedAt
-            ? Moment.Later(failed, process.AwakeSince + Daemon.TimeToForgetRefusal)
-            : failed;
         Moment pausesEnd = Moment.Later(daemon.StartedAt, failed) + LongestPause;
         Moment yes = Moment.Later(process.MonitorClient.Steady?.Since, _lastTermBeganAt);
         Moment quiet = Moment.Later(quietSince, QuietSince(process.MonitorClient));
 
-        // A Pacemaker that was missing is looked for again after some seconds. exec's pause begins when exec runs.
-        quiet += process.Error is not null && world.Setup.PacemakerStart is not null ? TimeToNotice + LongestTerm
-            : process is ExecProcess exec && exec.AwakeSince > exec.Ended?.At ? exec.LongestPause
-            : TimeSpan.Zero;
+        // A Pacemaker that was missing is looked for again after some seconds.
+        bool looksAgain = process.Error is not null && world.Setup.PacemakerStart is not null;
+        quiet += looksAgain ? TimeToNotice + LongestTerm : TimeSpan.Zero;
         return Moment.Later(Moment.Later(pausesEnd, yes), quiet);
     }
 

@@ -90,7 +90,7 @@ internal sealed partial class Checker
         TimeSpan age = new Moment(process.Machine.Uptime.Ticks) - now.ConfirmedAt;
         Require(
             now.ConfirmedAt == last.ConfirmedAt || IsAboutNow(process, now.LastConfirmed!.Value + age)
-                || process.Machine.WallClockSetAt > Now - WithDrift(age),
+                || Moment.Later(process.Machine.WallClockSetAt, process.AwakeSince) > Now - WithDrift(age),
             $"LastConfirmed of {process} is not the time of its question");
         Require(
             now.State == QuorumState.Unknown || age < options.MaxStaleness + WithDrift(Now - Scheduler.StepBeganAt),
@@ -101,7 +101,7 @@ internal sealed partial class Checker
             $"{process} shows the votes of another ring");
         Require(
             now is not { IsQuorate: true, IsChanging: false, IsExclusive: null } || last.IsQuorate || options.AsksOnce
-                || Cluster.Configuration.Lack == Lack.NodeList
+                || Cluster.Configuration.Lack == Lack.NodeList || world.HasHadBursts
                 || process.Node.Daemon is not { IsSteady: true } daemon || daemon.ServesSince > process.ConnectedAt
                 || Moment.Later(daemon.TroubledUntil, process.WellSince) > process.ConnectedAt - LongestPause
                 || client.FirstRing?.Ring != daemon.Totem.Ring || client.FirstRing.Value.IsChanging,
@@ -148,6 +148,7 @@ internal sealed partial class Checker
             Require(
                 between is not [var before, var after] || after.Sequence != now.RingSequence
                     || before.Sequence != last.RingSequence || last.IsChanging || now.IsChanging
+                    || last.State == QuorumState.Unknown
                     || after.Origins.Any(origin => before.Members.Has(origin.Key) && origin.Value.Ring != before)
                     || (NodeSet.Of(now.Joined), NodeSet.Of(now.Left))
                         == (members - before.Members, before.Members - members)

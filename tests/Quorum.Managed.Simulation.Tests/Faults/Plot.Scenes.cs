@@ -34,6 +34,7 @@ internal sealed partial class Plot
             .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
             .. Times(7, isLive, LateStartAsync),
             .. Times(5, isLive, OldNewsAsync),
+            .. Times(3, isLive, BrokenAfterSleepAsync),
             .. Times(3, hasSides && Timing.Token > TimeSpan.FromSeconds(3), SleepersAsync),
         ];
 
@@ -277,6 +278,20 @@ internal sealed partial class Plot
         await Scheduler.Sleep(Chance.UpTo(Glance));
         faults.Pause(node, Chance.Seconds(0.5, 1.5));
         faults.Apply(Fault.ClockIsSet, node, TimeSpan.FromHours(1));
+    }
+
+    // A machine sleeps until it is excluded. Its monitors notice that, and then lose their connections.
+    private async Task BrokenAfterSleepAsync()
+    {
+        Node node = Victim();
+        TimeSpan sleep = Timing.Exclusion * Chance.Between(1.1, 1.3);
+        faults.Apply(Fault.MachineSleeps, node, sleep);
+        faults.Apply(Fault.CutOff, node, sleep + Timing.Exclusion);
+        await Scheduler.Sleep(sleep + (Glance * 7));
+        for (int count = 0; count < 3; count++)
+        {
+            faults.Apply(Fault.ConnectionBreaks, node, default);
+        }
     }
 
     // A program sleeps through a new ring. Then its machine and the one before it in the ring sleep until they are

@@ -32,7 +32,7 @@ internal sealed partial class Plot(World world, Faults faults)
             await UntilAsync(() => Scheduler.Now > faults.RepairedAt);
         }
 
-        (world.HasWhims, Scheduler.IsBusy) = (true, !Chance.OneIn(3));
+        (world.HasWhims, world.HasHadBursts, Scheduler.IsBusy) = (true, true, !Chance.OneIn(3));
         for (int bursts = (3 + Chance.Below(4)) / world.Setup.Brevity; bursts > 0; bursts--)
         {
             if (world.Checker.IsWell)

@@ -14,7 +14,7 @@ internal sealed class Daemon
 
     // A monitor takes a refusal of cmap, or an error while it connects, for a lasting one. A lease reads the
     // configuration again every 10 s, and for 5 s such a reading gets the last refusal.
-    public static readonly TimeSpan TimeToForgetRefusal = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan TimeToForgetRefusal = TimeSpan.FromSeconds(15);
 
     private readonly List<Packet> _waitingPackets = [];
     private readonly List<Action> _waitingTimers = [];

@@ -48,6 +48,9 @@ internal sealed class World
     // Whether work shows its habits. Otherwise it only heeds its token.
     public bool HasWhims { get; set; }
 
+    // Whether the bursts of faults have begun. Before that, the checker has closer limits for times and costs.
+    public bool HasHadBursts { get; set; }
+
     // Whether all work that is told to stop outlives its grace.
     public bool WorkHangs { get; set; }
 

@@ -90,6 +90,38 @@ public sealed class GapJudgeTests
         Assert.That((judge.IsPending, judge.Doubt, judge.Basis), Is.EqualTo((true, (string?)null, QuorumBasis.None)));
     }
 
+    [Test]
+    public void New_connection_keeps_the_doubt_after_a_suspension_until_it_is_over()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+        Answer(judge);
+
+        judge.Connected(Request());
+        Answer(judge);
+        Answer(judge);
+        Assert.That(judge.Doubt, Does.Contain("suspended"));
+
+        _time.Advance(TimeSpan.FromSeconds(7.6));
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    // corosync was restarted because it had stalled.
+    [Test]
+    public void New_connection_forgets_a_stall_that_its_daemon_has_not_recorded()
+    {
+        GapJudge judge = Connect(new());
+        StallRecord stall = new(_time.GetUtcNow(), TimeSpan.FromSeconds(5));
+        judge.Answered(true, null, new StallReading(stall, false, _time.Now()), null);
+        Assert.That(judge.Doubt, Does.Contain("stalled"));
+
+        judge.Connected(Request());
+        Answer(judge);
+
+        Assert.That(judge.IsPending, Is.False);
+    }
+
     private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
 
     private GapJudge Connect(QuorumMonitorOptions options)
