@@ -52,6 +52,12 @@ internal sealed partial class Checker
         foreach (UserProcess process in world.Processes)
         {
             quietSince = Moment.Later(quietSince, process.WellSince);
+            if (process.WellSince > Now && process.Node.Daemon?.CmapRefusedUntil > Now)
+            {
+                // It may not have read the refusal yet.
+                process.Node.Daemon.NoteRefusal(process.WellSince);
+            }
+
             CheckCosts(process);
             CheckPace(process.MonitorClient);
             CheckPace(process.ElectionClient);

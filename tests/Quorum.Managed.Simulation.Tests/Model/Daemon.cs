@@ -135,9 +135,7 @@ internal sealed class Daemon
                 trouble.Struck();
                 if (symptom is Symptom.Refuses or Symptom.Fails && service == Service.Cmap)
                 {
-                    CmapRefusedUntil = Scheduler.Now + TimeSpan.FromSeconds(5.5);
-                    TroubledUntil = Moment.Later(TroubledUntil, Scheduler.Now + TimeToForgetRefusal);
-                    Node.Cluster.Disturb(TimeToForgetRefusal);
+                    NoteRefusal(Scheduler.Now);
                 }
 
                 return true;
@@ -145,6 +143,14 @@ internal sealed class Daemon
         }
 
         return false;
+    }
+
+    // readAt: when a client learns of it.
+    public void NoteRefusal(Moment readAt)
+    {
+        CmapRefusedUntil = Moment.Later(CmapRefusedUntil, readAt + TimeSpan.FromSeconds(5.5));
+        TroubledUntil = Moment.Later(TroubledUntil, readAt + TimeToForgetRefusal);
+        Node.Cluster.Disturb(readAt + TimeToForgetRefusal - Scheduler.Now);
     }
 
     public void Receive(Packet packet)

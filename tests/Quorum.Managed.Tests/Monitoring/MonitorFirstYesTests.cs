@@ -36,6 +36,24 @@ public sealed class MonitorFirstYesTests : MonitorFixture
         Assert.That((seen.RingId, seen.IsChanging, seen.LastConfirmed), Is.EqualTo((Ring, true, confirmed)));
     }
 
+    [Test]
+    public async Task Yes_ends_with_the_connection_although_that_is_slow_to_close()
+    {
+        TaskCompletionSource closed = new();
+        Daemon.Closed = closed.Task;
+        await MakeQuorateAsync();
+        try
+        {
+            Daemon.Die(Gone());
+
+            await WaitAsync(static snapshot => snapshot.UnknownReason == QuorumUnknownReason.Disconnected);
+        }
+        finally
+        {
+            closed.SetResult();
+        }
+    }
+
     // A monitor that is started while a request is served outlives that request.
     [Test]
     public async Task The_monitor_keeps_nothing_of_the_context_of_its_starter()

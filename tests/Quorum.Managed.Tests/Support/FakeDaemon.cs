@@ -49,6 +49,9 @@ internal sealed class FakeDaemon
     // Runs in the monitor's thread, before each answer.
     public Action? Asked { get; set; }
 
+    // Disposing a connection takes until this completes.
+    public Task Closed { get; set; } = Task.CompletedTask;
+
     public int VoteReadings { get; private set; }
 
     public int Connects { get; private set; }
@@ -227,6 +230,6 @@ internal sealed class FakeDaemon
         {
         }
 
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        public ValueTask DisposeAsync() => new(daemon.Closed);
     }
 }
