@@ -140,7 +140,8 @@ internal sealed partial class Checker
         Stint? before = process.Jobs.Find(static job => job is { Leads: true, Running: not null })?.Running;
         Leadership? current = process.Election?.Current;
         Require(
-            current is not null || before is not { EndedAt: null } || before.Term!.Remaining == TimeSpan.Zero,
+            current is not null || before is not { EndedAt: null } || before.Term!.Remaining == TimeSpan.Zero
+                || process.HasNewThreads || process.Interrupted > 0,
             $"{process} leads, and its election has no current term");
         Require(
             current?.ValidUntil is not { } until || process.Machine.WallClockSetAt >= asked

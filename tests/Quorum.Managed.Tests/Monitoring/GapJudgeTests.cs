@@ -122,6 +122,37 @@ public sealed class GapJudgeTests
         Assert.That(judge.IsPending, Is.False);
     }
 
+    [Test]
+    public void Suspension_that_a_new_connection_finds_begins_the_settle_time_unless_it_is_undated(
+        [Values] bool isUndated)
+    {
+        GapJudge judge = Connect(new() { RecoverySettleTime = TimeSpan.FromSeconds(9) });
+
+        judge.Resumed(isUndated);
+
+        Assert.That(judge.IsPending, Is.EqualTo(!isUndated));
+    }
+
+    [Test]
+    public void Stall_that_this_process_has_slept_through_needs_a_token_however_old_it_is()
+    {
+        GapJudge judge = Connect(new());
+        Answer(judge);
+        AnsweredRequest before = Request();
+        StallRecord stall = new(_time.GetUtcNow().AddSeconds(10), TimeSpan.FromSeconds(9));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        judge.Silent(before);
+
+        List<bool> pending = [];
+        foreach (ulong tokens in new ulong[] { 7, 7, 8 })
+        {
+            judge.Answered(true, null, new StallReading(stall, false, _time.Now()), new TokenState(tokens, 1, 1, 1));
+            pending.Add(judge.IsPending);
+        }
+
+        Assert.That(pending, Is.EqualTo(new[] { true, true, false }));
+    }
+
     private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
 
     private GapJudge Connect(QuorumMonitorOptions options)
