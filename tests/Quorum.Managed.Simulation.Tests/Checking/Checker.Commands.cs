@@ -24,6 +24,12 @@ internal sealed partial class Checker
     {
         ExecProcess exec = command.Exec;
         Story.Tell($"{command} begins");
+        if (exec.Ended is { } last && exec.AwakeSince > last.At)
+        {
+            // It was suspended, and so may have taken the last run for a long one.
+            exec.Ended = last with { Pause = TimeSpan.Zero };
+        }
+
         Require(
             exec.Ended is not var (_, at, pause) || (exec.Options.Restart && WithDrift(Now - at) >= pause),
             $"{command} starts again without --restart, or without its pause");

@@ -114,7 +114,7 @@ internal sealed partial class Checker
             QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
                 && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld => TimeSpan.Zero,
             QuorumAssurance.Leased => TimeSpan.FromSeconds(1) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
-            _ when options.RecoverySettleTime is { } settle => settle,
+            _ when options.RecoverySettleTime is { } settle => settle + TimeSpan.FromSeconds(0.5),
             QuorumAssurance.Live when daemon.HasStalled || Cluster.Configuration.IsOld
                 || client.Process.Machine.Suspended > TimeSpan.Zero =>
                 longest.Exclusion + longest.Hold + TimeSpan.FromSeconds(1.5),
