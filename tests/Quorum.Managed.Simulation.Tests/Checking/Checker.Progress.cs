@@ -231,6 +231,7 @@ internal sealed partial class Checker
                 world.Setup.PacemakerStart is not null || client.Steady is not (_, var leasedSince)
                     || client.Candidate is not { Group: not null } candidate || Now - leasedSince < TimeToElect
                     || Now - candidate.JoinAskedAt < TimeToElect
+                    || world.Processes.Exists(static one => one.ResignedAt > Now - Slack)
                     || daemon!.Totem.Ring.WholeAt - Moment.Later(quietSince, QuietSince(client)) < TimeToElect,
                 $"{process} has had a lease for {Now - client.Steady?.Since}, and nobody leads");
             return " finds no leader";
