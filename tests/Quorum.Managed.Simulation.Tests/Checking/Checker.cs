@@ -14,7 +14,7 @@ internal sealed partial class Checker(World world)
 
     private Cluster Cluster => world.Cluster;
 
-        public void Raised(UserProcess process, QuorumSnapshot snapshot)
+    public void Raised(UserProcess process, QuorumSnapshot snapshot)
     {
         Require(!(snapshot.Version <= process.Raised?.Version), $"{process} hears of changes out of their order");
         process.Raised = snapshot;
