@@ -383,6 +383,9 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     // Why this process may not claim the lead now; null if it may.
     //
+    // A node that starts is alone at first, and sees no Pacemaker although the others run it. Pacemaker's leader is in
+    // no group while its corosync is gone, and may still work. So Pacemaker itself is looked for before each claim.
+    //
     // Some processes may still be told to follow Pacemaker. The one that it has chosen joins its own group first,
     // and then looks whether this one has members. So at least one of the two sees the other. A group can keep members
     // of a node that has long gone. An answer that comes too late only delays the claim.
@@ -391,6 +394,12 @@ internal sealed class ElectionMember : IAsyncDisposable
         IReadOnlyList<CpgMember> leaders;
         try
         {
+            if (_pacemaker is not null
+                && await _pacemaker.HasAppearedAsync(_group, cancellationToken).ConfigureAwait(false))
+            {
+                return ElectionLease.Refuse($"Pacemaker runs now, and will choose the leader of '{_name}'");
+            }
+
             leaders = await _group
                 .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), cancellationToken).ConfigureAwait(false);
         }

@@ -9,6 +9,9 @@ namespace Quorum.Managed.Testing.Tests;
 [Parallelizable(ParallelScope.Children)]
 public sealed class ElectionTests
 {
+    private const byte Claim = 2;
+    private const byte Lead = 3;
+
     private readonly List<Candidate> _candidates = [];
     private SimulatorGroup _nodes = null!;
     private string _name = null!;
@@ -78,8 +81,6 @@ public sealed class ElectionTests
     [Test]
     public async Task A_token_that_is_refused_after_its_term_counts_for_the_next_one()
     {
-        const int Word = 5;
-        const byte Lead = 3;
         QuorumSimulator node = _nodes.Simulators.First();
         await using LeaderElection election = new(_name, OptionsFor(node));
         TaskCompletionSource<Leadership> working = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,9 +98,7 @@ public sealed class ElectionTests
             PatientOptions.At(_nodes.Simulators.Last().Endpoint));
         await stranger.JoinAsync("quorum_managed.election." + _name);
         _ = await Wait.ForAsync(
-            stranger.ReadNotificationsAsync(),
-            static one => one is CpgMessage message && message.Data.Span[Word] == Lead,
-            "its message that it leads");
+            stranger.ReadNotificationsAsync(), static one => Says(one, Lead), "its message that it leads");
         await stranger.LeaveAsync();
 
         ulong seen = first.FencingToken + 1_000_000_000;
@@ -240,6 +239,36 @@ public sealed class ElectionTests
         }
     }
 
+    // As at the start of a node: it is alone, and Pacemaker runs on the others. Their leader may be out of sight.
+    [Test]
+    public async Task Process_that_joins_a_cluster_with_Pacemaker_never_claims_the_lead()
+    {
+        // With these timeouts the claim is due long before the next regular look for Pacemaker.
+        await _nodes.DisposeAsync();
+        _nodes = SimulatorGroup.Start(new SimulatedCluster(3), new() { TokenTimeout = TimeSpan.FromSeconds(1) });
+        (QuorumSimulator own, QuorumSimulator other) = (_nodes.Simulators.First(), _nodes.Simulators.Last());
+        _nodes.Cluster.Partition([own.Node]);
+        await using CpgConnection pacemaker = await CpgConnection.ConnectAsync(PatientOptions.At(other.Endpoint));
+        await pacemaker.JoinAsync("crmd\0");
+        await using LeaderElection election = new(_name, OptionsFor(own) with { Source = LeaderSource.Automatic });
+        Task<bool> run = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask);
+
+        // The candidate would wait for a member that was there before it.
+        string group = "quorum_managed.election." + _name;
+        await using CpgConnection witness = await CpgConnection.ConnectAsync(PatientOptions.At(own.Endpoint));
+        await Wait.UntilAsync(() => witness.GetMembers(group).Count > 0, "the candidate");
+        await witness.JoinAsync(group);
+
+        _nodes.Cluster.Heal();
+        CpgNotification next = await Wait.ForAsync(
+            witness.ReadNotificationsAsync(),
+            static one => one is CpgGroupChanged { Left.Count: > 0 } || Says(one, Claim),
+            "its claim or its end");
+        Assert.That(next, Is.InstanceOf<CpgGroupChanged>());
+        await election.DisposeAsync();
+        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
+    }
+
     [Test]
     public async Task Strange_messages_change_nothing()
     {
@@ -307,6 +336,9 @@ public sealed class ElectionTests
         node.SetKey("quorum.two_node", null);
         Assert.That(await Wait.ForAsync(run));
     }
+
+    private static bool Says(CpgNotification notification, byte word) =>
+        notification is CpgMessage message && message.Data.Span[5] == word;
 
     private static LeaderElectionOptions OptionsFor(QuorumSimulator simulator) => new()
     {
