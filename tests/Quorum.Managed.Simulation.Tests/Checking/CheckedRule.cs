@@ -11,6 +11,7 @@ internal sealed class CheckedRule(ElectionClock clock)
     private static readonly TimeSpan LongestTerm = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan SteadyTerm = TimeSpan.FromSeconds(10);
 
     // A candidate waits longer than others can lead, because clocks drift. It adds between these two.
     private static readonly TimeSpan LeastMargin = TimeSpan.FromMilliseconds(50);
@@ -32,6 +33,7 @@ internal sealed class CheckedRule(ElectionClock clock)
     private long _highestClock;
     private long _highestToken;
     private Moment _leasedUntil;
+    private Moment _termBegan;
 
     // Until when a leader that this candidate has never heard can lead.
     private Moment _unheardUntil;
@@ -173,6 +175,10 @@ internal sealed class CheckedRule(ElectionClock clock)
 
     public void GiveUp()
     {
+        // A process whose leases come late again and again leaves the group, so that another one leads.
+        Checker.Require(
+            !_rule.IsLeading || HasLowToken || (Process!.Machine.Uptime.Ticks - _termBegan.Ticks) > SteadyTerm.Ticks,
+            $"{Process} gives up a short term, and stays first in line");
         _rule.GiveUp();
         EndClaim();
     }
@@ -245,7 +251,7 @@ internal sealed class CheckedRule(ElectionClock clock)
         Checker.Require(
             !_rule.IsLeading || (Token == claim.Message.Clock && next?.HighestToken == Token),
             $"{Process} does not announce the token of its claim");
-        _owesWord |= _rule.IsLeading;
+        (_owesWord, _termBegan) = (_owesWord || _rule.IsLeading, now);
     }
 
     private void CheckClaim(Moment now, NodeList? nodes, bool claims)

@@ -19,6 +19,10 @@ internal sealed partial class Checker
         if (service == Service.Quorum)
         {
             (client.TriedAt, client.IsConnecting) = (Now, false);
+            if (client == process.MonitorClient)
+            {
+                process.Happened.Add(Metrics.FailedConnects);
+            }
         }
 
         // An election has two loops with pauses of a second, and a new monitor each time that it joins.
@@ -40,8 +44,13 @@ internal sealed partial class Checker
                 process.Files.TrueForAll(static file => file.IsClosed),
                 $"{process} keeps a file after all was disposed");
             Require(
-                process.Expiry is { TimerCount: 0, IsRunning: false },
+                process.Expiry is { TimerCount: 0, IsRunning: false, IsWaiting: false },
                 $"{process} keeps the expiry thread after all was disposed");
+            Require(
+                Runtime.AreEmpty(process.Beats, process.ConnectQueue, process.LeaseGroups),
+                $"{process} keeps a beat, a queue or a group after all was disposed");
+            Require(!Runtime.Lists(process.Election), $"the metrics of {process} keep an election that was disposed");
+            CheckCounters(process);
         }
     }
 
@@ -57,12 +66,13 @@ internal sealed partial class Checker
         CheckRequests(process.MonitorClient);
         CheckRequests(process.ElectionClient);
         CheckReconnect(process.MonitorClient);
+        CheckBroken(process);
     }
 
     private void CheckRequests(Client client)
     {
         UserProcess process = client.Process;
-        (Moment since, int requestsBefore, int connectsBefore, bool wasCalm) = client.Counted;
+        (Moment since, int[] requestsBefore, int connectsBefore, bool wasCalm) = client.Counted;
         bool isCalm = client.Published is { Snapshot.IsQuorate: true } && IsCalm(client) && _changedAt < Now
             && Cluster.Network.IsWhole;
         if (isCalm == wasCalm && Now - since < Window)
@@ -70,8 +80,9 @@ internal sealed partial class Checker
             return;
         }
 
-        (int requests, int connects) = (client.Requests - requestsBefore, client.Connects - connectsBefore);
-        client.Counted = (Now, client.Requests, client.Connects, isCalm);
+        int[] counts = [.. client.Requests.Zip(requestsBefore, static (now, before) => now - before)];
+        (int requests, int connects) = (counts.Sum(), client.Connects - connectsBefore);
+        client.Counted = (Now, [.. client.Requests], client.Connects, isCalm);
         Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
         if (!isCalm || !wasCalm || _changedAt > since || process.Node.Daemon!.ServesSince + LongestPause > since
             || (client.IsElection && world.Setup.HasTwoElections))
@@ -79,14 +90,15 @@ internal sealed partial class Checker
             return;
         }
 
-        // A lease reads the node list every 10 s, and IncludeNames every 5 s.
         QuorumMonitorOptions options = client.Published!.Value.Options;
         bool isLeased = options.Assurance == QuorumAssurance.Leased;
-        double most = (Window.TotalSeconds * (isLeased ? 11 * world.Setup.Haste : 6)) + (client.IsElection ? 15 : 0)
-            + (((isLeased ? 1 : 0) + (options.IncludeNames ? 2 : 0)) * (20 + (6 * Cluster.Nodes.Length)));
-        Require(
-            requests < (world.HasHadBursts ? 2 * most : most),
-            $"{process} sends {requests} requests in 5 s while all is well");
+        foreach (Service service in Enum.GetValues<Service>())
+        {
+            Require(
+                counts[(int)service] <= MostRequests(client, options, service) * (world.HasHadBursts ? 2 : 1),
+                $"{process} sends {counts[(int)service]} requests to {service} in 5 s while all is well");
+        }
+
         Require(
             connects == 0 || world.HasHadBursts || world.Setup.PacemakerStart is not null,
             $"{process} connects again while all is well");
@@ -95,6 +107,21 @@ internal sealed partial class Checker
             client.IsElection
                 || open <= (isLeased ? 3 : 1) + (options.IncludeNames ? 1 : 0) + (options.IncludeVotes ? 1 : 0),
             $"the monitor of {process} keeps {open} connections while all is well");
+    }
+
+    // In 5 s. A lease sends pairs of messages, reads three timeouts for each, and asks corosync after each and twice in
+    // between. It reads the node list every 10 s, and IncludeNames every 5 s.
+    private double MostRequests(Client client, QuorumMonitorOptions options, Service service)
+    {
+        double pairs = options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
+        double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0);
+        return service switch
+        {
+            Service.Quorum => 1.3 * (pairs + Math.Max(2 * pairs, 1 + (Window / options.EffectiveProbeInterval))),
+            Service.VoteQuorum => 2,
+            Service.Cmap => (3 * pairs) + (nodeLists * (12 + (4 * Cluster.Nodes.Length))),
+            _ => (2 * pairs) + (client.IsElection ? 15 : 2),
+        };
     }
 
     // Each pause is twice as long as the one before. A connection that has had an answer begins them again.

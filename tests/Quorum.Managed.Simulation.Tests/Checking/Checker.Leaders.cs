@@ -31,6 +31,12 @@ internal sealed partial class Checker
         isByWork || Array.TrueForAll(running, static stint => stint is not { EndedAt: null }),
         $"{process} has resigned, and its work still runs");
 
+    public static void LeaderRaised(UserProcess process, LeaderInfo? leader)
+    {
+        Require(leader != process.RaisedLeader, $"{process} hears of a change of the leader that is none");
+        Require(!(process.DisposedAt < Scheduler.StepBeganAt), $"a handler of {process} begins after the disposal");
+    }
+
     public void ReadSecondTerm(UserProcess process, Leadership term)
     {
         Moment asked = Now;
@@ -140,6 +146,11 @@ internal sealed partial class Checker
         Stint? before = process.Jobs.Find(static job => job is { Leads: true, Running: not null })?.Running;
         Leadership? current = process.Election?.Current;
         Require(
+            current is null || process.Interrupted > 0 || Now - asked > Slack
+                || process.Jobs.Exists(job => job.Last?.Term == current && !(job.Last.EndedAt < asked - Slack))
+                || process.WellSince > asked - Slack || process.HasNewThreads,
+            $"the current term of {process} is not that of work that runs");
+        Require(
             current is not null || before is not { EndedAt: null } || before.Term!.Remaining == TimeSpan.Zero
                 || process.HasNewThreads || process.Interrupted > 0,
             $"{process} leads, and its election has no current term");
@@ -201,6 +212,8 @@ internal sealed partial class Checker
         }
 
         Story.Tell($"{process} leads, with token ..{token % 1_000_000:D6}");
+        process.Happened.Add(Metrics.Terms);
+        Require(world.Setup.CanHaveLeader, $"{process} leads in a cluster that can have no leader");
         Require(token < Strangers.MadeUpToken, $"{process} leads with a token that a stranger has made up");
         Require(
             !Cluster.AreTokensOfClock || (long)token < Machine.TrueWallClock.ToUnixTimeMilliseconds() + 10_000,

@@ -76,6 +76,10 @@ internal sealed partial class Checker
             before is not { YesEnds.Ticks: > 0 } || before.End - Now > world.Setup.LeastLeaseLeft - (Slack / 4)
                 || !IsCalm(client),
             $"the lease of {process} has only {before?.End - Now} left while all is well");
+        Require(
+            !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client)
+                || process.Kept.GetValueOrDefault(Purpose.Lease) is not CpgSession group || Now - group.Heard.At < Slack,
+            $"the lease of {process} is renewed long after its message has come back");
         _leases.Remove(before!);
         Require(
             Cluster.Configuration.IsExclusive(lease.Members),
@@ -142,6 +146,7 @@ internal sealed partial class Checker
             if (_leases.Exists(last => last.Monitor == lease.Monitor && last.End - Now < LastMoments))
             {
                 Cluster.Note(Occasion.LeaseNearsEnd, lease.Process.Node);
+                lease.Process.LookAt(lease.End + TimeSpan.FromMilliseconds(1.05));
             }
         });
     }

@@ -6,6 +6,15 @@ internal sealed partial class Checker
     // An election looks for Pacemaker this often.
     private static readonly TimeSpan TimeToNotice = TimeSpan.FromSeconds(5);
 
+    public static void Claims(CpgSession session)
+    {
+        UserProcess process = session.Client.Process;
+        Require(
+            session.MayClaim || process.ElectionOptions!.Source == LeaderSource.Election,
+            $"{process} claims the lead without a look for Pacemaker");
+        session.MayClaim = false;
+    }
+
     // Since then the process could read all that its daemon says. Null if it cannot now.
     private static Moment? ServedSince(UserProcess process) => process.Node.Daemon is { IsSteady: true } daemon
         ? Moment.Later(Moment.Later(daemon.ServesSince, daemon.TroubledUntil), process.WellSince)

@@ -38,6 +38,14 @@ internal sealed partial class Checker
     // docs/monitor.md: when a node dies, the others pause only until the new ring. Its return costs no time either.
     public void ExpectNoWait(TimeSpan connectedWithin, TimeSpan time) => _noWait = (Now + connectedWithin, Now + time);
 
+    // Pacemaker's key names this node, and no process leads there.
+    public void ExpectNamed(Node node) => world.Processes.ForEach(process => Require(
+        !world.Processes.Exists(one => one.Node == node && one.Kept.GetValueOrDefault(Purpose.Board)?.HasEnded == false)
+            || process.Kept.GetValueOrDefault(Purpose.Board) is not { HasEnded: false }
+            || (process.RaisedLeader is { Source: LeaderSource.Pacemaker, Value: null } named
+                && named.NodeId.Value == node.Id),
+        $"{process} does not hear that Pacemaker has named {node}"));
+
     // The last leader goes first, if it is still a candidate.
     public void ExpectSameLeader(UserProcess? leader) => Require(
         leader is not { IsDead: false, Jobs: [_, ..] } || leader.Jobs.Exists(static job => !job.Restarts)
@@ -114,7 +122,9 @@ internal sealed partial class Checker
             QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
                 && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld => TimeSpan.Zero,
             QuorumAssurance.Leased => TimeSpan.FromSeconds(1) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
-            _ when options.RecoverySettleTime is { } settle => settle + TimeSpan.FromSeconds(0.5),
+            _ when options.RecoverySettleTime is { } settle =>
+                (MayHaveHadGap(client.Process) ? settle : TimeSpan.Zero) + TimeSpan.FromSeconds(0.5),
+            QuorumAssurance.Live when TimeToJudge(client, daemon, since) is { } time => time,
             QuorumAssurance.Live when daemon.HasStalled || Cluster.Configuration.IsOld
                 || client.Process.Machine.Suspended > TimeSpan.Zero =>
                 longest.Exclusion + longest.Hold + TimeSpan.FromSeconds(1.5),
@@ -196,7 +206,7 @@ internal sealed partial class Checker
         Daemon? daemon = process.Node.Daemon;
         bool mayAct = daemon is not null && TrueState(daemon) == QuorumState.Quorate
             && Cluster.Configuration.IsExclusive(daemon.Totem.Ring.Members);
-        if (WhatIsWrong(process, daemon) is { } wrong)
+        if ((WhatIsWrong(process, daemon) ?? (daemon is null ? null : WhatIsMisnamed(process, daemon))) is { } wrong)
         {
             return wrong;
         }

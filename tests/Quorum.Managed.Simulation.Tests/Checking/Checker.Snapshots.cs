@@ -72,17 +72,23 @@ internal sealed partial class Checker
             $"Since of {process} is not the time of the change");
         bool isSame = (now.State, now.UnknownReason, now.Basis) == (last.State, last.UnknownReason, last.Basis)
             && (now.IsExclusive, now.IsChanging, now.Votes) == (last.IsExclusive, last.IsChanging, last.Votes)
-            && now.RingSequence == last.RingSequence
-            && (now.Joined, now.Left, now.Names?.Count) == (last.Joined, last.Left, last.Names?.Count)
+            && (now.RingSequence, now.Joined, now.Left) == (last.RingSequence, last.Joined, last.Left)
+            && PartsOf(now) == PartsOf(last)
             && (now.Error?.GetType(), now.Error?.Message) == (last.Error?.GetType(), last.Error?.Message);
         Require(
-            isSame ? now.Version == last.Version || options.IncludeVotes || options.IncludeNames
-                : now.Version > last.Version,
+            isSame ? now.Version == last.Version : now.Version > last.Version,
             $"the version of {process} goes from {last.Version} to {now.Version}, for {last} and {now}");
         CheckDetails(client, options, now, last);
         CheckMembers(client, now, last);
         CheckGap(client, options, now, last);
     }
+
+    private static (bool?, string?, bool?, string?, string?) PartsOf(QuorumSnapshot snapshot) => (
+        snapshot.VotesPart?.IsMissing,
+        snapshot.VotesPart?.Error?.Message,
+        snapshot.NamesPart?.IsMissing,
+        snapshot.NamesPart?.Error?.Message,
+        snapshot.Names is { } names ? string.Concat(names.Values) : null);
 
     private void CheckDetails(Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
     {
@@ -180,7 +186,7 @@ internal sealed partial class Checker
         if (daemon is null)
         {
             return raised is { UnknownReason: QuorumUnknownReason.Disconnected, Error: not null }
-                ? null
+                ? WhatIsWrongWithParts(options, raised, canBeRead: false)
                 : " does not say that corosync is gone";
         }
 
@@ -209,6 +215,6 @@ internal sealed partial class Checker
             : (options.IncludeNames && hasNodeList) != (raised.Names?.Count == Cluster.Nodes.Length
                 && raised.Names[new Protocol.NodeId(1)] == Cluster.FirstName) ? " is wrong about the names"
             : process.Watched is { } watched && watched.Version != raised.Version ? " watches, and misses a change"
-            : null;
+            : WhatIsWrongWithParts(options, raised, canBeRead: true);
     }
 }

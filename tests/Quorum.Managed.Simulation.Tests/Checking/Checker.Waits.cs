@@ -78,4 +78,27 @@ internal sealed partial class Checker
                 || daemon.TroubledUntil.Ticks > 0,
             $"{process} knows the timeouts of a daemon without a record, and its yes rests on {now.Basis}");
     }
+
+    // Whether anything can have kept a monitor of this process from its answers.
+    private bool MayHaveHadGap(UserProcess process) =>
+        world.HasHadBursts || process.WellSince.Ticks > 0 || process.Node.HasFaltered
+            || process.Node.Daemon is { IsSynchronising: true };
+
+    // How long after since a Live monitor may doubt a daemon that has recorded a stall. The doubt lasts until a token
+    // has come, in a later ring or when corosync's timeouts have passed. Null if the stall cannot be dated.
+    private TimeSpan? TimeToJudge(Client client, Daemon daemon, Moment since)
+    {
+        if (daemon.LastStall is not var (woke, _) || world.HasHadBursts || IsStallUndated(daemon)
+            || client.Process.Machine.Suspended > TimeSpan.Zero || daemon.CmapRefusedUntil is not null)
+        {
+            return null;
+        }
+
+        (Timing timing, Moment entered) = (world.Setup.Longest, daemon.Totem.Stays[^1].EnteredAt);
+        Moment forgotten = woke + timing.Exclusion + TimeSpan.FromSeconds(1.2);
+        bool hasLaterRing = entered > Moment.Later(woke, client.Process.WellSince) + NoticedStall
+            && client.Tracker!.TrackedAt < entered && client.Published!.Value.Options.Connection.Model == QuorumModel.V1;
+        return client.Tracker!.TrackedAt > forgotten ? TimeSpan.FromSeconds(0.3)
+            : (hasLaterRing || since > forgotten ? TimeSpan.Zero : forgotten - since) + timing.Hold + TimeSpan.FromSeconds(1);
+    }
 }

@@ -24,7 +24,8 @@ internal sealed partial class Checker
         // The library looks at the state in this same step.
         Moment looked = Scheduler.StepBeganAt;
         Require(
-            stint.Process is not PlainProcess || !(stint.Process.StoppingSince < looked - Slack),
+            !(stint.Job.CancelledAt < looked - (stint.Job.IsCancelling ? TimeSpan.Zero : Slack))
+                || (!stint.Job.IsCancelling && stint.Process.WellSince > stint.Job.CancelledAt),
             $"{stint} begins after its call was cancelled");
         Client client = stint.Client;
         bool isElected = stint.Job.Leads && world.Setup.PacemakerStart is null;
@@ -106,10 +107,14 @@ internal sealed partial class Checker
         else if (error is TimeoutException)
         {
             Require(
-                last is { HasCallEnded: false } && !((last.EndedAt ?? Now) - last.ToldAt < job.LeastGrace - Slack
+                last is { HasCallEnded: false } && !((last.EndedAt ?? Now) - last.ToldAt < last.LeastGrace - Slack
                     && process.AwakeSince < last.ToldAt - Slack),
                 $"{last} is said to have outlived its grace, and has not");
-            last?.IsOverdue = true;
+            if (last is not null)
+            {
+                CheckTimeoutMessage(last, error);
+                last.IsOverdue = true;
+            }
         }
         else
         {
@@ -120,6 +125,35 @@ internal sealed partial class Checker
         last?.HasCallEnded = true;
     }
 
+    // How a call without a host may end.
+    public static void CheckEnd(Job job, Task<bool> call, bool isCancelled, bool isDisposed)
+    {
+        bool isFalse = call is { IsCompletedSuccessfully: true, Result: false };
+        Require(!isFalse || !job.Restarts, $"a call of {job.Process} returns false, although it has Restart");
+        Require(
+            !isFalse || !(job.CancelledAt < job.Last!.EndedAt) || !(job.Leads || job.IsCancelling),
+            $"a call of {job.Process} returns false, although it was cancelled");
+        Require(!call.IsCanceled || isCancelled, $"a call of {job.Process} ends as cancelled, and was not");
+        Require(
+            call.Exception?.InnerException is not ObjectDisposedException || isDisposed,
+            $"a call of {job.Process} ends as disposed, and was not");
+    }
+
+    // DisposeAsync waits for the work, and for nothing else while all is well.
+    public void ElectionDisposed(UserProcess process, Moment began)
+    {
+        Stint[] stints = [.. process.Jobs.Where(static job => job.Leads).Select(static job => job.Last).OfType<Stint>()];
+        Moment ended = stints.Aggregate(began, static (latest, stint) => Moment.Later(stint.EndedAt ?? stint.ToldAt + stint.Job.MostGrace, latest));
+        Require(
+            Array.TrueForAll(stints, static stint => stint.EndedAt is not null)
+                || Array.Exists(stints, static stint => !(Now - stint.ToldAt < stint.LeastGrace - Slack) || stint.IsOverdue)
+                || WithDrift(Now - began) >= DisposeTimeout || process.AwakeSince > began - DisposeTimeout,
+            $"{process} has disposed its election, and its work still runs");
+        Require(
+            Now < ended + (Slack * 3) || !IsCalmSince(process, began),
+            $"{process} needs {Now - ended} more than its work to dispose its election");
+    }
+
     // The work must have outlived its grace, and either its right to act or the host's ShutdownTimeout.
     public void EndedByLibrary(UserProcess process)
     {
@@ -128,7 +162,7 @@ internal sealed partial class Checker
 
         bool IsTooLate(Stint stint) => !(stint.EndedAt < Now - Slack)
             && (process.AwakeSince > stint.BeganAt || Now - stint.ToldAt > stint.Job.LeastGrace + ExitDelay - Slack)
-            && (!WasCalm(process, stint.ToldAt ?? Now)
+            && (!WasCalm(process, stint.ToldAt ?? Now) || stint.RefusedAt is not null
                 || Now - (process.StoppingSince ?? stint.ToldAt) > HostedProcess.ShutdownTimeout - Slack);
     }
 
@@ -151,6 +185,12 @@ internal sealed partial class Checker
                 CheckOverdue(stint);
                 CheckPresence(stint);
             }
+
+            Require(
+                job is not { Call: not null, Running: null, CancelledAt: { } cancelled }
+                    || !HadTime(Moment.Later(job.Last?.EndedAt, cancelled), cancelled + (Slack * 2), Now)
+                    || !IsCalmSince(process, cancelled),
+                $"a call of {process} goes on after it was cancelled");
         }
 
         CheckQuestions(process);
@@ -168,6 +208,10 @@ internal sealed partial class Checker
             _ = process.Monitor is not null && ReadYes(process);
             process.Jobs.ForEach(static job => _ = job.Leads && job.Look());
             CheckCurrent(process);
+            if (process.Election is not null)
+            {
+                CheckAbsence(process);
+            }
         }
     }
 
@@ -179,8 +223,9 @@ internal sealed partial class Checker
         UserProcess process = stint.Process;
         stint.ToldAt = Now;
         Require(
-            stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || process.StoppingSince is not null
-                || MayPause(stint.Client),
+            stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || MayPause(stint.Client)
+                || (process.StoppingSince is not null && process is HostedProcess)
+                || (Now - stint.EndedAt < Slack && (process.StoppingSince is not null || stint.Job.IsCancelling)),
             $"{stint} has finished, and its token is cancelled while all is well");
         if (stint.EndedAt is null)
         {
@@ -188,7 +233,7 @@ internal sealed partial class Checker
 
             Require(
                 MayPause(stint.Client) || GivesWayToPacemaker(stint.Job.Leads, stint.Source)
-                    || process.StoppingSince is not null
+                    || process.StoppingSince is not null || stint.Job.IsCancelling
                     || process.ResignedAt > stint.BeganAt - Slack
                     || stint.Term?.FencingToken < world.HighestStoredToken,
                 $"{stint} is told to stop while all is well");
@@ -206,6 +251,11 @@ internal sealed partial class Checker
         // After a suspension a new yes can come before anything has noticed that the last one was too old.
         stint.Loss = stint.ToldAt is null ? null : stint.Loss;
         stint.Loss ??= loss.At < Now ? loss : null;
+        stint.Loss ??= stint.RefusedAt is { } refused ? (refused, "the store has refused its token") : null;
+        Require(
+            stint.EndedAt is not null || stint.Lost.IsCancellationRequested || stint.Job.CancelledAt is not { } cancelled
+                || !HadTime(stint.Job.IsCancelling ? process.AwakeSince : process.WellSince, cancelled, Now),
+            $"{stint} is not told to stop, although its call was cancelled");
         if (stint.Lost.IsCancellationRequested || (stint.EndedAt is not null && process.StoppingSince is not null))
         {
             return;

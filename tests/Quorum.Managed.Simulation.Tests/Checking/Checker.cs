@@ -34,6 +34,7 @@ internal sealed partial class Checker(World world)
     {
         UserProcess process = client.Process;
         CheckSnapshot(client, options, snapshot, last);
+        NoteCounts(process, options, snapshot, last);
         if (!client.IsElection || options.Assurance == QuorumAssurance.Leased)
         {
             bool isStopped = snapshot.UnknownReason == QuorumUnknownReason.Stopped;

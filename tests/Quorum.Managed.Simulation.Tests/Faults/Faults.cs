@@ -22,6 +22,7 @@ internal enum Fault
     ServiceIsSlow,
     ServiceHangs,
     ServiceRefuses,
+    ServiceDenies,
     ServiceFails,
     PowerOff,
     MachineSleeps,
@@ -49,6 +50,7 @@ internal enum Fault
     ThreadStalls,
     Starve,
     Resign,
+    CallIsCancelled,
     StoreIsAhead,
 }
 
@@ -139,6 +141,41 @@ internal sealed class Faults(World world)
         {
             Note(Hang(session, time, strike.Defer()), strike);
         }
+    }
+
+    public void Break(Session session) => Note(End(session), new Strike(this));
+
+    // service: null for all.
+    public void Refuse(Node node, Service? service, Symptom how, TimeSpan time)
+    {
+        Strike strike = new(this);
+        if (node.Daemon is { } daemon)
+        {
+            Trouble trouble = new(how, service, null, strike.Defer());
+            daemon.Sessions.FindAll(one => trouble.Affects(one.Service, one) && !one.IsPresence).ForEach(Break);
+            Note(Begin(trouble, daemon, time, $"corosync on {node} {how} the clients of {service?.ToString() ?? "all"}"), strike);
+        }
+    }
+
+    // A stranger joins the group of a lease, sends a message that is too long for its member, and leaves.
+    public void Jam(CpgSession session)
+    {
+        (Daemon daemon, TimeSpan noticed) = (session.Daemon, world.Setup.Longest.Consensus);
+        GroupMember stranger = new(session.Group!, daemon.Node.Id, Strangers.Noise);
+        daemon.Groups.Join(stranger);
+        daemon.Totem.Send(other => session.IsJammed |= other == daemon);
+        daemon.Groups.Leave(stranger, Protocol.CpgReason.Leave);
+        daemon.TroubledUntil = Moment.Later(daemon.TroubledUntil, Scheduler.Now + noticed);
+        Cluster.Disturb(noticed);
+        Note($"a stranger jams the {session}", new Strike(this));
+    }
+
+    private string End(Session session)
+    {
+        session.End();
+        session.Daemon.TroubledUntil = Moment.Later(session.Daemon.TroubledUntil, Scheduler.Now);
+        Cluster.Disturb();
+        return $"the {session} breaks";
     }
 
     private string Hang(Session session, TimeSpan time, Action struck) =>
@@ -246,7 +283,7 @@ internal sealed class Faults(World world)
             case Fault.ClockDrifts when processes.Length > 0 && node.Machine.Rate == 1:
                 return Drift(node, time * 5);
             case Fault.ClockIsSet when node.IsOn:
-                TimeSpan by = time >= Hour ? time : Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
+                TimeSpan by = time.Duration() >= Hour ? time : Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
                 node.Machine.MoveWallClock(by);
                 Cluster.AreTokensOfClock = false;
                 return $"the wall clock of {node} is moved by {Story.Of(by)}";
@@ -341,10 +378,7 @@ internal sealed class Faults(World world)
             case Fault.ConnectionHangs when open.Count > 0:
                 return Hang(Chance.Of(open), time, strike.Defer());
             case Fault.ConnectionBreaks when open.Count > 0 && Chance.Of(open) is { IsPresence: false } session:
-                session.End();
-                session.Daemon.TroubledUntil = Moment.Later(session.Daemon.TroubledUntil, Scheduler.Now);
-                Cluster.Disturb();
-                return $"the {session} breaks";
+                return End(session);
             case Fault.Kill:
                 process.Kill();
                 return $"{process} is killed";
@@ -376,6 +410,8 @@ internal sealed class Faults(World world)
             case Fault.Resign when world.Checker.Leader == process && process is not ExecProcess:
                 process.Post(process.Resign);
                 return $"{process} is to resign";
+            case Fault.CallIsCancelled when process is PlainProcess plain && plain.TryCancelCall():
+                return $"{process} is to cancel a call";
             case Fault.StoreIsAhead when process is not ExecProcess && world.Checker.Leader is not null:
                 Cluster.AreTokensOfClock = false;
                 world.Store(world.HighestStoredToken + Chance.Of(1UL, 5000UL, 1_000_000UL, 1UL << 50));
@@ -390,6 +426,7 @@ internal sealed class Faults(World world)
         // The last slow answer comes 0.7 s later.
         TimeSpan lasts = trouble.Symptom == Symptom.IsSlow ? time + TimeSpan.FromSeconds(0.7) : time;
         daemon.Troubles.Add(trouble);
+        daemon.Node.HasFaltered = true;
         daemon.TroubledUntil = Moment.Later(daemon.TroubledUntil, Scheduler.Now + lasts);
         Cluster.Disturb(lasts);
         return Until(time, Repair, what);

@@ -15,6 +15,11 @@ internal sealed partial class Plot
         return
         [
             UnseenAsync,
+            .. Times(2, true, BreaksAsync),
+            .. Times(2, true, NotAdmittedAsync),
+            .. Times(2, setup.HasLeases, JamAsync),
+            .. Times(setup.HasHosts ? 9 : 1, !setup.HasExec, HangsAsync),
+            .. Times(5, isLive, ClockAsync),
             .. Times(3, isFirst && elects && hasSides && isPlain, TakeoverAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
@@ -114,19 +119,22 @@ internal sealed partial class Plot
         await UntilWellAsync();
         if (world.Checker.Leader is { } leader && Cluster.Nodes.Length > 1)
         {
-            faults.ForgeKey(Chance.Of([.. Cluster.Nodes.Where(node => node != leader.Node)]), Glance * 12);
+            Node named = Chance.Of([.. Cluster.Nodes.Where(node => node != leader.Node)]);
+            faults.ForgeKey(named, Glance * 12);
+            await Scheduler.Sleep(Glance * 10);
+            world.Checker.ExpectNamed(named);
         }
     }
 
     // The leader resigns, and the next one cannot announce itself for longer than a request may take.
     private async Task UnannouncedAsync()
     {
-        string board = ElectionGroups.Board(UserProcess.ElectionName);
+        
         foreach (Daemon daemon in Cluster.Daemons)
         {
             daemon.Each<CpgSession>(session =>
             {
-                if (session.Group == board)
+                if (session.Group == UserProcess.Board)
                 {
                     faults.HoldMessages(session, Glance * 80);
                 }
@@ -135,6 +143,73 @@ internal sealed partial class Plot
 
         faults.Apply(Fault.Resign, world.Checker.Leader?.Node ?? Victim(), default);
         await Scheduler.Sleep(Glance * 80);
+    }
+
+    // A service refuses its clients until their pauses are long. Later their connections break, one after the other.
+    private async Task BreaksAsync()
+    {
+        Node node = Victim();
+        if (Chance.OneIn(2))
+        {
+            faults.Refuse(node, Chance.Of(Service.Cpg, Service.VoteQuorum), Symptom.Refuses, Glance * 30);
+            await Scheduler.Sleep(Glance * 30);
+            await UntilWellAsync();
+            await Scheduler.Sleep(Timing.Consensus);
+        }
+
+        foreach (Session session in node.Daemon?.Sessions.FindAll(static one => one.Purpose is not null) ?? [])
+        {
+            if (!session.HasEnded)
+            {
+                faults.Break(session);
+                await Scheduler.Sleep(Glance * (session.Purpose < Purpose.Board ? 8 : 28));
+            }
+        }
+    }
+
+    // An administrator takes the programs' uid out of corosync.conf for a while.
+    private async Task NotAdmittedAsync()
+    {
+        Node node = Victim();
+        faults.Refuse(node, Chance.Of<Service?>(null, null, Service.Cmap, Service.Cpg), Symptom.Denies, Glance * 40);
+        if (Chance.OneIn(2))
+        {
+            faults.Apply(Fault.Kill, node, default);
+        }
+
+        await Scheduler.Sleep(Glance * 40);
+    }
+
+    private async Task JamAsync()
+    {
+        if (Victim().Daemon?.Sessions.Find(static one => one is CpgSession { IsOfLease: true, Group: not null })
+            is CpgSession session)
+        {
+            faults.Jam(session);
+            await Scheduler.Sleep(Timing.Consensus);
+        }
+    }
+
+    // Work outlives its grace, for each of the reasons for which it can be told to stop.
+    private async Task HangsAsync()
+    {
+        await Scheduler.Sleep(Chance.Of(TimeSpan.Zero, world.Setup.TimeToCalm));
+        world.WorkHangs = true;
+        Fault fault = Chance.Of(Fault.Resign, Fault.Terminate, Fault.Terminate, Fault.StoreIsAhead, Fault.DaemonStops);
+        faults.Apply(fault, world.Checker.Leader?.Node ?? Victim(), _token);
+        await Scheduler.Sleep(Glance * 12);
+        world.WorkHangs = false;
+    }
+
+    // A daemon stalls until it is excluded. Its clock is set during the stall, or when it has just written its record.
+    private async Task ClockAsync()
+    {
+        Node node = Victim();
+        TimeSpan stall = Timing.Exclusion * Chance.Between(1.1, 1.3);
+        faults.Apply(Fault.DaemonStalls, node, stall);
+        faults.Apply(Fault.CutOff, node, stall + Timing.Exclusion);
+        await Scheduler.Sleep(Chance.Of(stall / 2, stall + (Glance * Chance.Between(0.1, 1))));
+        faults.Apply(Fault.ClockIsSet, node, TimeSpan.FromHours(Chance.Of(-1, 1)));
     }
 
     // Other programs send to the groups of a healthy election.

@@ -22,6 +22,9 @@ internal sealed class Setup
         (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
         LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
 
+        ShortestPairInterval =
+            new TimeSpan(Math.Min(shortest.Retransmit.Ticks * 3 / 2, shortest.Consensus.Ticks / 3));
+
         HasElection = !Configuration.IsOld && !Chance.OneIn(3);
         Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
             [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
@@ -36,7 +39,7 @@ internal sealed class Setup
             : [LeaderSource.Automatic];
         HasExec = lack == Lack.None && Chance.OneIn(6);
         Assurances = HasExec && HasElection ? [] : Assurances;
-        HasHosts = !HasExec && Chance.OneIn(6);
+        HasHosts = !HasExec && Chance.OneIn(5);
         HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(8);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
     }
@@ -55,6 +58,9 @@ internal sealed class Setup
 
     // What a lease has left just before it is renewed, at the least. A grace must be shorter.
     public TimeSpan LeastLeaseLeft { get; }
+
+    // A lease sends a pair of messages this often, at the most.
+    public TimeSpan ShortestPairInterval { get; }
 
     public bool HasElection { get; }
 

@@ -13,12 +13,14 @@ internal sealed class Client(UserProcess process, string name)
     // Its SharedMemoryDirectory, by which the model tells the clients of a process apart.
     public string Directory { get; } = $"/{process.Number}/{name}";
 
-    public int Requests { get; set; }
+    // To each service.
+    public int[] Requests { get; } = new int[4];
 
     public int Connects { get; private set; }
 
     // Both counts at the beginning of some seconds, and whether all was well then.
-    public (Moment Since, int Requests, int Connects, bool IsCalm) Counted { get; set; }
+    public (Moment Since, int[] Requests, int Connects, bool IsCalm) Counted { get; set; } =
+        (default, new int[4], 0, false);
 
     // The attempts that have failed in a row, since it last connected to that service or to quorum.
     public Dictionary<Service, (int Count, Moment Since)> Failures { get; } = [];
@@ -28,6 +30,9 @@ internal sealed class Client(UserProcess process, string name)
 
     public bool IsConnecting { get; set; }
 
+    // When a daemon last denied it a service.
+    public Dictionary<Service, Moment> Denials { get; } = [];
+
     // What its monitor has published last, and since when that has been a yes. Of an election, the leased monitor.
     public (QuorumMonitorOptions Options, QuorumSnapshot Snapshot)? Published { get; set; }
 
@@ -35,6 +40,8 @@ internal sealed class Client(UserProcess process, string name)
 
     // Its last connection that gets notifications of quorum.
     public QuorumSession? Tracker { get; set; }
+
+    public int Trackers { get; set; }
 
     // The daemon's ring when that connection was made, and whether its services were still synchronising.
     public (Ring Ring, bool IsChanging)? FirstRing { get; set; }

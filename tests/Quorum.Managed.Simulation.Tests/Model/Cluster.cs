@@ -59,6 +59,9 @@ internal sealed class Node(Cluster cluster, int id)
 
     public bool IsOn { get; set; } = true;
 
+    // Whether one of its daemons has ever stalled, had a trouble, or synchronised for long.
+    public bool HasFaltered { get; set; }
+
     // Those of its corosync.conf, which a reload changes.
     public Timing Timing { get; set; } = cluster.Configuration.Timing;
 

@@ -49,7 +49,16 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
             _listed = new(Daemon.Keys.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
         }
 
-        _tracker = id == ReceivedCmapTrackAdd.Id ? ReceivedCmapTrackAdd.Read(request) : _tracker;
+        if (id == ReceivedCmapTrackAdd.Id)
+        {
+            _tracker = ReceivedCmapTrackAdd.Read(request);
+            if (Client == Client.Process.MonitorClient)
+            {
+                BeginsToServe(Tests.Purpose.Names);
+            }
+        }
+
+        HasWorked |= id == CmapIterFinalizeRequest.Id;
         return id == CmapIterFinalizeRequest.Id
             ? new StatusResponse(id, CorosyncError.Ok).WriteTo(answer)
             : new CmapHandleResponse(id, CorosyncError.Ok, 1).WriteTo(answer);

@@ -26,14 +26,27 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
     public override bool IsPresence => _self?.Group == Pacemaker.Key;
 
+    // Whether the client has found no Pacemaker here since its last claim.
+    public bool MayClaim { get; set; }
+
     public Moment JoinAskedAt { get; private set; }
+
+    // How many messages the client has sent since it last read one, or a ring, and when it sent the last one.
+    public (int Count, Moment SentAt) Unanswered { get; private set; }
+
+    // When it last read a message or a ring, and how many messages it has read in that ring.
+    public (Moment At, int Messages) Heard { get; private set; }
 
     public void TellRing()
     {
         Ring ring = Daemon.Totem.Ring;
         Tell(
             to => new CpgRingEvent(ring.Id, ring.Members.Ids).WriteTo(to),
-            () => (_nodes, _newNodesAt) = (ring.Members, _nodes.HasAll(ring.Members) ? _newNodesAt : Scheduler.Now));
+            () =>
+            {
+                (_nodes, _newNodesAt) = (ring.Members, _nodes.HasAll(ring.Members) ? _newNodesAt : Scheduler.Now);
+                (Unanswered, Heard) = (default, (Scheduler.Now, 0));
+            });
     }
 
     public void TellChange(GroupMember[] left, GroupMember[] joined, CpgReason reason)
@@ -66,7 +79,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         if (Group == sender.Group)
         {
             NodeId node = new((uint)sender.Node);
-            Tell(to => new CpgMessageEvent(Name(sender), node, sender.Process, message).WriteTo(to), taken);
+            Tell(
+                to => new CpgMessageEvent(Name(sender), node, sender.Process, message).WriteTo(to),
+                sender == _self ? taken + NoteReturn : taken);
         }
     }
 
@@ -91,10 +106,12 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             ElectionWord? word = Client.Candidate == this ? ElectionMessage.Read(message)?.Word : null;
             if (word == ElectionWord.Claim)
             {
+                Checker.Claims(this);
                 (Client.NewNodesBeforeClaimAt, Client.MessagesBack) = (_newNodesAt, 0);
             }
 
             (GroupMember sender, Moment now) = (_self!.Value, Scheduler.Now);
+            
             Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, word, now), word is not null || IsOfLease);
             if (word == ElectionWord.Lead)
             {
@@ -105,7 +122,11 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         }
 
         string? asked = id == CpgMembershipRequest.Id ? CpgMembershipRequest.Read(request).Group : null;
-        Client.HasFoundNoPacemaker |= asked == Pacemaker.Controllers && Daemon.Groups.MembersOf(asked).Length == 0;
+        if (asked == Pacemaker.Controllers && Daemon.Groups.MembersOf(asked).Length == 0)
+        {
+            Client.HasFoundNoPacemaker = MayClaim = true;
+        }
+
         if (asked == UserProcess.Candidates)
         {
             bool hasCandidates = Daemon.Groups.MembersOf(UserProcess.Candidates)
@@ -126,6 +147,15 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             : new StatusResponse(CpgFinalizeRequest.ResponseId, CorosyncError.Ok).WriteTo(answer);
     }
 
+    protected override void OnSent(int id)
+    {
+        if (id == CpgMulticastRequest.Id && IsOfLease)
+        {
+            Client.Process.World.Checker.SendsForLease(this);
+            Unanswered = (Unanswered.Count + 1, Scheduler.Now);
+        }
+    }
+
     protected override void OnEnded()
     {
         if (_self is { } self && !_hasLeft)
@@ -135,6 +165,12 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     }
 
     private static byte[] Name(GroupMember member) => Encoding.UTF8.GetBytes(member.Group);
+
+    private void NoteReturn()
+    {
+        (Unanswered, Heard) = (default, (Scheduler.Now, Heard.Messages + 1));
+        HasWorked |= Heard.Messages >= 4;
+    }
 
     private CorosyncError Join(CpgJoinRequest request)
     {
@@ -146,6 +182,14 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
         Client.Process.ConnectedAt = IsOfLease ? Scheduler.Now : Client.Process.ConnectedAt;
         Client.Process.World.Checker.Joins(this);
+        if (IsOfLease || (Client.IsElection && request.Group == UserProcess.Board) || Client.Candidate == this)
+        {
+            BeginsToServe(
+                IsOfLease ? Tests.Purpose.Lease
+                : Client.Candidate == this ? Tests.Purpose.Candidacy
+                : Tests.Purpose.Board);
+        }
+
         Daemon.Groups.Join(_self.Value);
         Daemon.Node.Cluster.Note(Occasion.JoinAsked, Daemon.Node);
         return CorosyncError.Ok;

@@ -20,6 +20,7 @@ internal sealed class Daemon
     private readonly List<Action> _waitingTimers = [];
     private readonly Alarm _ageAlarm;
     private ulong _age;
+    private Moment _synchronisesSince;
     private Moment _ageWrittenAt = Scheduler.Now;
     private (DateTimeOffset End, TimeSpan Length)? _recordedStall;
     private bool _isStalled;
@@ -133,7 +134,7 @@ internal sealed class Daemon
             if (trouble.Symptom == symptom && trouble.Affects(service, session))
             {
                 trouble.Struck();
-                if (symptom is Symptom.Refuses or Symptom.Fails && service == Service.Cmap)
+                if (symptom >= Symptom.Refuses && service == Service.Cmap)
                 {
                     NoteRefusal(Scheduler.Now);
                 }
@@ -186,7 +187,7 @@ internal sealed class Daemon
     // isSuspended: the whole machine sleeps, so that the daemon's clock stands still too.
     public void Stall(TimeSpan time, bool isSuspended = false)
     {
-        (_isStalled, _isSuspended) = (true, isSuspended);
+        (_isStalled, _isSuspended, Node.HasFaltered) = (true, isSuspended, true);
         Scheduler.After(time, () => Wake(time));
     }
 
@@ -238,7 +239,7 @@ internal sealed class Daemon
 
     public void BeginSynchronisation(NodeSet joined, NodeSet left)
     {
-        IsSynchronising = true;
+        (_synchronisesSince, IsSynchronising) = (IsSynchronising ? _synchronisesSince : Scheduler.Now, true);
         Node.Cluster.Disturb();
         Groups.NoteLeft(left);
         Votes.RingEntered(joined, left);
@@ -258,6 +259,7 @@ internal sealed class Daemon
     private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate)
     {
         IsListening |= Votes.Ring is null;
+        Node.HasFaltered |= Scheduler.Now - _synchronisesSince > TimeSpan.FromSeconds(0.4);
         (IsSynchronising, ServesSince) = (false, Scheduler.Now);
         Node.Cluster.Disturb();
         Groups.Synchronise(processes);

@@ -17,6 +17,7 @@ internal sealed class Pacemaker(World world)
     private static readonly TimeSpan TimeToNotice = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<Daemon, Moment> _started = [];
+    private readonly string _hung = Chance.Of("", " hung=fence", " hung=ignore");
     private Daemon? _chosen;
     private ulong _token;
     private Moment? _stoppingSince;
@@ -153,7 +154,7 @@ internal sealed class Pacemaker(World world)
         _token = Math.Max((ulong)now.ToUnixTimeMilliseconds(), Math.Max(_token, world.HighestStoredToken) + 1);
         (_chosen, _stoppingSince, _fenceAt, _garbledUntil) = (daemon, null, null, null);
         Story.Tell($"Pacemaker chooses {daemon.Node}");
-        daemon.SetKey(Key, $"version=1 token={_token} since={now.ToUnixTimeSeconds()}");
+        daemon.SetKey(Key, $"version=1 token={_token} since={now.ToUnixTimeSeconds()}{_hung}");
         world.Cluster.Disturb();
     }
 
@@ -181,6 +182,11 @@ internal sealed class Pacemaker(World world)
         {
             // The administrator sets the parameter "above", as the library's error says.
             TryMove();
+        }
+        else if (chosen.Runs && Chance.OneIn(40))
+        {
+            // corosync also reports a value that is set again.
+            chosen.Each<CmapSession>(static session => session.TellChange(Key));
         }
 
         if (_stoppingSince is not null || _fenceAt is not null)

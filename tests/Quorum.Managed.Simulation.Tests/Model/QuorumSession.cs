@@ -77,7 +77,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (id == QuorumRequestIds.TrackStart)
         {
             (_tracks, Client.Process.ConnectedAt, Client.Tracker) = (true, Scheduler.Now, this);
-            TrackedAt = Scheduler.Now;
+            (TrackedAt, Client.Trackers) = (Scheduler.Now, Client.Trackers + 1);
             Client.FirstRing = (Daemon.Totem.Ring, Daemon.IsSynchronising);
 
             // Each single question begins with no knowledge.
@@ -104,7 +104,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         return new QuorumTypeResponse(response, CorosyncError.Ok, type).WriteTo(answer);
     }
 
-    protected override void OnSent()
+    protected override void OnSent(int id)
     {
         Scheduler.IsLeaseStep |= Client.IsElection;
         _question = _wasConsistent || _readList == _readQuorum ? (Scheduler.Now, _readQuorum) : null;

@@ -40,9 +40,20 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     public int Descriptor { get; } = client.Process.TakeDescriptor();
 
+    public Moment MadeAt { get; } = Scheduler.Now;
+
     public Moment? EndedAt { get; private set; }
 
     public bool HasEnded => EndedAt is not null;
+
+    // Null until a request shows it.
+    public Purpose? Purpose { get; private set; }
+
+    // Whether the client has got what the connection is for. Its pauses after an error then begin again.
+    public bool HasWorked { get; protected set; }
+
+    // An event that does not fit into the client's ring holds up all later ones, forever.
+    public bool IsJammed { get; set; }
 
     // Pacemaker's agent takes the end of this connection for the end of the work. So no fault ends it alone.
     public virtual bool IsPresence => false;
@@ -72,6 +83,12 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
             {
                 client.Process.World.Checker.ConnectFailed(client, service);
                 throw ConnectErrors.CannotConnect(address, new SocketException((int)SocketError.ConnectionRefused));
+            }
+
+            if (node.Daemon.Runs && node.Daemon.Has(Symptom.Denies, service, null))
+            {
+                client.Process.World.Checker.Denied(client, service);
+                throw ConnectErrors.Refused(address, Errno.EACCES);
             }
 
             if (!node.Daemon.Runs && deadline.IsPast)
@@ -115,13 +132,13 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
             return 0;
         }
 
-        client.Requests++;
+        client.Requests[(int)service]++;
         bool isSlow = Has(Symptom.IsSlow);
         bool isAtOnce = IsServed && !isSlow && !(Scheduler.IsBusy && Chance.OneIn(200));
         for (int start = 0, size; start < requests.Length; start += size)
         {
             ReadOnlySpan<byte> request = requests.Slice(start, size = RequestHeader.Read(requests[start..]).Size);
-            OnSent();
+            OnSent(RequestHeader.Read(request).Id);
             if (isAtOnce)
             {
                 Take(request);
@@ -245,6 +262,11 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         {
             EndedAt = Scheduler.Now;
             daemon.Sessions.Remove(this);
+            if (Purpose is { } purpose && !_isAbandoned)
+            {
+                client.Process.Broken[purpose] = this;
+            }
+
             OnEnded();
             Wake();
         }
@@ -265,7 +287,13 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     protected void WhenAnswerIsTaken(Action action) => _answerTaken = action;
 
-    protected virtual void OnSent()
+    protected void BeginsToServe(Purpose purpose)
+    {
+        Purpose = purpose;
+        client.Process.World.Checker.IsBack(this);
+    }
+
+    protected virtual void OnSent(int id)
     {
     }
 
@@ -280,6 +308,11 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     // taken: runs when the client reads the event.
     protected void Tell(MessageWriter message, Action? taken = null)
     {
+        if (IsJammed)
+        {
+            return;
+        }
+
         Span<byte> bytes = stackalloc byte[2048];
         _events.Enqueue((bytes[..message(bytes)].ToArray(), taken));
         Wake();

@@ -22,6 +22,8 @@ internal enum FileTrouble
 // RandomAccess.
 internal static class TokenFile
 {
+    public const uint OwnUid = 1000;
+
     private const int OwnerMayWrite = 0x1a4;
     private const int AllMayWrite = 0x1b6;
     private const int First = 1;
@@ -60,7 +62,7 @@ internal static class TokenFile
         status = new FileStatus(
             (int)(Trouble == FileTrouble.NotRegular ? FileType.Socket : FileType.Regular)
                 | (Trouble == FileTrouble.WritableByOthers ? AllMayWrite : OwnerMayWrite),
-            Trouble == FileTrouble.OfOtherUser ? TrustedPeer.OwnUid + 1 : 0,
+            Trouble == FileTrouble.OfOtherUser ? OwnUid + 1 : Chance.Of(0u, OwnUid),
             1);
         return Trouble == FileTrouble.NoStatus ? Errno.ENOMEM : 0;
     }

@@ -8,6 +8,16 @@ internal enum Service
     Cpg,
 }
 
+// What a connection is kept for. The library makes each of these again when it has ended.
+internal enum Purpose
+{
+    Lease,
+    Votes,
+    Names,
+    Board,
+    Candidacy,
+}
+
 internal enum Symptom
 {
     // Answers come up to 0.7 s late.
@@ -18,6 +28,9 @@ internal enum Symptom
 
     // Lets no client in.
     Refuses,
+
+    // The same, because the client's uid is not allowed. corosync logs each attempt.
+    Denies,
 
     // cmap answers with an error, and cpg takes no messages, as under flow control.
     Fails,

@@ -7,6 +7,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class VoteQuorumSession(Client client, Daemon daemon) : Session(client, daemon, Service.VoteQuorum)
 {
     private bool _tracks;
+    private Moment _trackedAt;
 
     public void TellNodes()
     {
@@ -29,6 +30,7 @@ internal sealed class VoteQuorumSession(Client client, Daemon daemon) : Session(
     {
         if (id == GetInfoRequest.Id)
         {
+            WhenAnswerIsTaken(() => HasWorked |= Daemon.ServesSince < _trackedAt);
             VoteQuorumInfo info = new()
             {
                 NodeId = new NodeId((uint)Daemon.Node.Id),
@@ -37,7 +39,8 @@ internal sealed class VoteQuorumSession(Client client, Daemon daemon) : Session(
             return new GetInfoResponse(CorosyncError.Ok, info).WriteTo(answer);
         }
 
-        _tracks = true;
+        (_tracks, _trackedAt) = (true, Scheduler.Now);
+        BeginsToServe(Tests.Purpose.Votes);
         TellNodes();
         if (!Daemon.IsSynchronising)
         {

@@ -79,7 +79,7 @@ for name in "${!texts[@]}"; do
     aliases=
     if [[ $name == */ElectionMemory.cs ]]; then
         file=Quorum.Managed.Simulation.Tests.TokenFile
-        aliases="using FileCalls = $file; using RandomAccess = $file;"
+        aliases="using FileCalls = $file; using RandomAccess = $file; using TrustedPeer = $file;"
     elif [[ $name == Quorum.Managed.Cli/* ]]; then
         aliases='using Quorum.Managed.Programs;'
     fi

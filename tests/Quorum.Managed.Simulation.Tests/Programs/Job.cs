@@ -98,6 +98,15 @@ internal sealed class Job
     // The present or last run of the work.
     public Stint? Last { get; private set; }
 
+    // Ends its present call, in a program without a host.
+    public CancellationTokenSource? Call { get; set; }
+
+    // Since when that call has been cancelled, or its monitor or election disposed.
+    public Moment? CancelledAt { get; set; }
+
+    // The cancellation has begun, and may not have returned yet.
+    public bool IsCancelling { get; set; }
+
     public Stint? Running => Last is { EndedAt: null } ? Last : null;
 
     private World World => Process.World;
@@ -118,9 +127,7 @@ internal sealed class Job
         habit = Process.IsBlind && habit is Habit.Polls or Habit.WaitsForTime ? Habit.HeedsToken : habit;
         if (habit == Habit.ReportsLate && before?.FencingToken < term?.FencingToken && !Process.HasNewThreads)
         {
-            Scheduler.IsAtomic = true;
-            before.TokenRefused(term.FencingToken);
-            Checker.ReportedLate(stint);
+            ReportLate(stint, before);
         }
 
         if (habit == Habit.HasBadCallback && !lost.IsCancellationRequested)
@@ -153,6 +160,21 @@ internal sealed class Job
             stint.EndedAt = Scheduler.Now;
             World.Checker.Ends(stint);
         }
+    }
+
+    // The store has refused a write of the term before, because of the present token or of a higher one.
+    private void ReportLate(Stint stint, Leadership before)
+    {
+        Scheduler.IsAtomic = true;
+        ulong token = stint.Term!.FencingToken;
+        if (World.HasWhims && Chance.OneIn(3) && World.Store(token + 1))
+        {
+            Process.ReportRefusal(before, token + 1);
+            return;
+        }
+
+        before.TokenRefused(token);
+        Checker.ReportedLate(stint);
     }
 
     // Returns whether the work is done.
@@ -283,6 +305,13 @@ internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
 
     // Since when it has had no right to act, as far as the checker knows, and why.
     public (Moment At, string Why)? Loss { get; set; }
+
+    // When its process reported that the store has refused its token.
+    public Moment? RefusedAt { get; set; }
+
+    // The default depends on who has chosen the leader.
+    public TimeSpan LeastGrace =>
+        Source == LeaderSource.Pacemaker && job.LeaderOptions!.Grace is null ? job.MostGrace : job.LeastGrace;
 
     // When its process resigned.
     public Moment? ResignedAt { get; set; }

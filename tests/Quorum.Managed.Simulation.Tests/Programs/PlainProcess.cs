@@ -7,8 +7,24 @@ internal sealed class PlainProcess : UserProcess
 {
     private readonly CancellationTokenSource _stop = new();
 
+    // Some programs never cancel their calls, and only dispose the monitor and the election.
+    private readonly bool _onlyDisposes = Chance.OneIn(3);
+    private Task? _disposal;
+
     public PlainProcess(World world, Node node, int number)
-        : base(world, node, number) => HasQuestions = Chance.OneIn(12);
+        : base(world, node, number) => HasQuestions = Chance.OneIn(10);
+
+    // The program cancels a call, and makes a new one. Returns whether one was under way.
+    public bool TryCancelCall()
+    {
+        if (StoppingSince is not null || Jobs.Count == 0 || Chance.Of(Jobs) is not { Call: { } call } job)
+        {
+            return false;
+        }
+
+        Post(() => Cancel(job, call), Runner.Thread);
+        return true;
+    }
 
     protected override async Task RunProgramAsync()
     {
@@ -16,6 +32,11 @@ internal sealed class PlainProcess : UserProcess
             MonitorOptions is null ? null : new QuorumMonitor(MonitorOptions),
             ElectionOptions is null ? null : new LeaderElection(ElectionName, ElectionOptions));
         Monitor?.Start();
+        if (Chance.OneIn(30))
+        {
+            await Mistakes.MakeAsync(this);
+        }
+
         if (Monitor is not null)
         {
             Jobs.Add(new Job(this, leads: false));
@@ -40,14 +61,15 @@ internal sealed class PlainProcess : UserProcess
             HasQuestions && Election is not null ? new Observer(this).RunAsync(_stop.Token) : Task.CompletedTask,
             World.Setup.HasTwoElections ? new SecondElection(this).RunAsync(_stop.Token) : Task.CompletedTask,
         ]);
-        await (Election?.DisposeAsync() ?? default);
-        await (Monitor?.DisposeAsync() ?? default);
+        await (_disposal ??= DisposeAsync());
         Checker.Require(
             !Sessions.Exists(session => session.Client == MonitorClient && session.Service == Service.Quorum),
             $"the monitor of {this} is disposed, and still connected");
         Checker.Disposed(this);
-        if (Chance.OneIn(3))
+        if (Chance.OneIn(2))
         {
+            Mistakes.MakeAfterDisposal(this);
+
             // A candidate whose term has lapsed stays in its group for a second.
             Moment disposedAt = Scheduler.Now;
             await Job.PauseAsync(TimeSpan.FromSeconds(1.5), default);
@@ -58,7 +80,40 @@ internal sealed class PlainProcess : UserProcess
     protected override void Stop()
     {
         base.Stop();
+        if (_onlyDisposes && HasStarted)
+        {
+            Verdict.Watch(_disposal ??= DisposeAsync());
+        }
+        else
+        {
+            Jobs.ForEach(job => Cancel(job, job.Call));
+        }
+
         _stop.Cancel();
+    }
+
+    private void Cancel(Job job, CancellationTokenSource? call)
+    {
+        if (call is not null && call == job.Call)
+        {
+            Story.Tell($"{this} cancels a call");
+            World.Checker.NoteChange();
+            job.IsCancelling = true;
+            call.Cancel();
+            job.CancelledAt ??= call == job.Call ? Scheduler.Now : null;
+        }
+    }
+
+    private async Task DisposeAsync()
+    {
+        Moment began = Scheduler.Now;
+        Task election = Election?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+        Task monitor = Monitor?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+        DisposedAt = Scheduler.Now;
+        Jobs.ForEach(static job => job.CancelledAt ??= Scheduler.Now);
+        await election;
+        World.Checker.ElectionDisposed(this, began);
+        await monitor;
     }
 
     // With a grace that fits no lease, the work must never begin.
@@ -69,7 +124,10 @@ internal sealed class PlainProcess : UserProcess
             RunWhileQuorateOptions options = new() { Strict = true, Grace = World.Setup.Longest.Consensus };
             Task call = Monitor!.RunWhileQuorateAsync(static _ => Task.CompletedTask, options, _stop.Token);
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Checker.AskedTooMuch(this, call);
+            if (call.Exception?.InnerException is not ObjectDisposedException || StoppingSince is null)
+            {
+                Checker.AskedTooMuch(this, call);
+            }
         }
     }
 
@@ -83,18 +141,28 @@ internal sealed class PlainProcess : UserProcess
         Checker.WatchEnded(this);
     }
 
+    private async Task<bool> CallOnceAsync(Job job, CancellationToken cancellationToken) => await (job.Leads
+        ? Election!.RunWhileLeaderAsync(job.WorkAsync, job.LeaderOptions, cancellationToken)
+        : Monitor!.RunWhileQuorateAsync(lost => job.WorkAsync(null, lost), job.QuorateOptions, cancellationToken));
+
     private async Task CallAsync(Job job)
     {
-        while (!_stop.IsCancellationRequested)
+        for (bool wasCancelled = false; StoppingSince is null;)
         {
-            Task<bool> call = job.Leads
-                ? Election!.RunWhileLeaderAsync(job.WorkAsync, job.LeaderOptions, _stop.Token)
-                : Monitor!.RunWhileQuorateAsync(lost => job.WorkAsync(null, lost), job.QuorateOptions, _stop.Token);
+            CancellationTokenSource cancel = new();
+            (job.Call, job.CancelledAt, job.IsCancelling) = (cancel, null, false);
+            if (wasCancelled && World.HasWhims && !Chance.OneIn(4))
+            {
+                // Just when the work is to begin, or the candidate to join or to claim.
+                Post(() => Cancel(job, cancel), Runner.Thread, Chance.Milliseconds(0, Chance.Of(0.1, 0.3, 30, 3000)));
+            }
+
+            Task<bool> call = CallOnceAsync(job, cancel.Token);
             await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            (job.Call, wasCancelled) = (null, call.IsCanceled);
             Exception? error = call.Exception?.InnerException;
-            Checker.Require(
-                call is not { IsCompletedSuccessfully: true, Result: false } || !job.Restarts,
-                $"a call of {this} returns false, although it has Restart");
+            Checker.CheckEnd(job, call, cancel.IsCancellationRequested, isDisposed: _onlyDisposes && StoppingSince is not null);
+            error = error is ObjectDisposedException ? null : error;
             World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && call.Result, error);
             if (error is not (null or WorkException))
             {

@@ -9,6 +9,7 @@ internal abstract class UserProcess : SimulatedProcess
     public const string ElectionName = "billing";
 
     public static readonly string Candidates = ElectionGroups.Candidates(ElectionName);
+    public static readonly string Board = ElectionGroups.Board(ElectionName);
 
     private static readonly TimeSpan AuditInterval = TimeSpan.FromMilliseconds(130);
 
@@ -23,7 +24,7 @@ internal abstract class UserProcess : SimulatedProcess
         QuestionClient = new Client(this, "question");
         TokenInFile = world.Checker.TokenInFile(node.Machine);
         Setup setup = world.Setup;
-        bool hasRareOptions = !setup.HasHosts && !setup.HasExec && Chance.OneIn(4);
+        bool hasRareOptions = !setup.HasHosts && !setup.HasExec && Chance.OneIn(3);
         ReadsState = !setup.HasExec && Chance.OneIn(3);
         IsBlind = !ReadsState && Chance.OneIn(2);
         MonitorOptions = setup.Assurances.Length == 0 || (setup.HasElection && Chance.OneIn(3)) ? null : new()
@@ -77,6 +78,16 @@ internal abstract class UserProcess : SimulatedProcess
 
     public List<Session> Sessions { get; } = [];
 
+    // Its last connection for each purpose, and those that the daemon has ended and that have no successor yet.
+    public Dictionary<Purpose, Session> Kept { get; } = [];
+
+    public Dictionary<Purpose, Session> Broken { get; } = [];
+
+    // What the library's metrics have counted, and what they should count.
+    public Counts Measured { get; } = new();
+
+    public Counts Happened { get; } = new();
+
     public List<Job> Jobs { get; } = [];
 
     public virtual bool IsWorking => Jobs.Exists(static job => job.Running is { ToldAt: null });
@@ -125,6 +136,11 @@ internal abstract class UserProcess : SimulatedProcess
 
     public LeaderInfo? RaisedLeader { get; private set; }
 
+    public Moment LeaderChangedAt { get; private set; } = Scheduler.Now;
+
+    // When the first call of DisposeAsync returned its task.
+    public Moment? DisposedAt { get; protected set; }
+
     // Whether SIGTERM was sent to it.
     public bool IsTerminated { get; private set; }
 
@@ -159,6 +175,9 @@ internal abstract class UserProcess : SimulatedProcess
         Verdict.Watch(RunAsync());
         Audit();
     });
+
+    // A program that reads the state does so at this time too.
+    public void LookAt(Moment time) => Post(() => World.Checker.Audit(this), Runner.Thread, time - Scheduler.Now);
 
     // SIGTERM.
     public void Terminate()
@@ -205,6 +224,7 @@ internal abstract class UserProcess : SimulatedProcess
         Story.Tell($"the store refuses the token of {this}");
         ResignedAt = Scheduler.Now;
         World.Checker.Resigns(this);
+        Jobs.ForEach(static job => job.Running?.RefusedAt ??= job.Leads ? Scheduler.Now : null);
         term.TokenRefused(highest);
         TokenFloor = Math.Max(TokenFloor, highest);
     }
@@ -231,8 +251,16 @@ internal abstract class UserProcess : SimulatedProcess
         }
 
         monitor?.Changed += (_, snapshot) => World.Checker.Raised(this, snapshot);
-        election?.Changed += (_, leader) => RaisedLeader = leader;
-        election?.ErrorChanged += error => Error = error;
+        election?.Changed += (_, leader) =>
+        {
+            Checker.LeaderRaised(this, leader);
+            (RaisedLeader, LeaderChangedAt) = (leader, Scheduler.Now);
+        };
+        election?.ErrorChanged += error =>
+        {
+            Checker.ErrorChanged(this, error);
+            Error = error;
+        };
     }
 
     private async Task ResignAsync(LeaderElection election)

@@ -29,6 +29,7 @@ internal sealed class Worker : IDisposable
     // The worker's own side.
     public static void Serve()
     {
+        using IDisposable metrics = Metrics.Listen();
         TimeSpan began = default;
         new System.Threading.Thread(() =>
         {

@@ -18,6 +18,8 @@ internal sealed class ExpiryState(SimulatedProcess process)
 
     public bool IsRunning { get; set; }
 
+    public bool IsWaiting => _wait?.Work is not null;
+
     public int TimerCount => Timers?.Length ?? 0;
 
     // Since then the thread is on time. Its wait does not count a suspension of the machine, or one of the process

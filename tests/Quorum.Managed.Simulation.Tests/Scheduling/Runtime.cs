@@ -35,6 +35,14 @@ internal static class Runtime
         Array.ForEach(Tables, static table => table.Clear());
     }
 
+    // Whether a static table of the library has this key.
+    public static bool Lists(object? key) => key is not null && Array.Exists(Tables, table => table.Contains(key));
+
+    // Whether all tables that these objects of the library own are empty.
+    public static bool AreEmpty(params object[] owners) => owners
+        .SelectMany(static owner => owner.GetType().GetFields(Private).Select(field => field.GetValue(owner)))
+        .OfType<IDictionary>().All(static table => table.Count == 0);
+
     public static object? TakeFromPool() => Pool.TryDequeue(out object? work) ? work : null;
 
     public static void Execute(object work)

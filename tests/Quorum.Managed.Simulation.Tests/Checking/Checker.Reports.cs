@@ -1,0 +1,107 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// The promises about what people read: errors name their true cause, and metrics count what has happened.
+internal sealed partial class Checker
+{
+    // An election says that it waits to be let into a group when a request would have timed out.
+    private static readonly TimeSpan JoinTimeout = new CorosyncConnectionOptions().RequestTimeout;
+
+    public static void ErrorChanged(UserProcess process, Exception? error)
+    {
+        Require(
+            !string.Equals(error?.Message, process.Error?.Message, StringComparison.Ordinal) || process.Interrupted > 0,
+            $"{process} reports the same error again");
+        Require(
+            !Says(error, "has not let this process into the group")
+                || process.Sessions.Exists(static one => one is CpgSession && WithDrift(Now - one.MadeAt) >= JoinTimeout),
+            $"{process} complains of a join that has only just begun");
+    }
+
+    // The message of work that has outlived its grace.
+    private static void CheckTimeoutMessage(Stint stint, Exception error)
+    {
+        UserProcess process = stint.Process;
+        string period = stint.Job.Leads ? $"the term of '{UserProcess.ElectionName}'" : "quor";
+        Require(
+            Says(error, period) && (!Says(error, "lease of") || stint.Process.MonitorOptions!.Assurance == QuorumAssurance.Leased),
+            $"the timeout of {stint} names another period: {error.Message}");
+        Require(
+            !Says(error, "starved") || !(process.WellSince < stint.ToldAt - Slack) || Scheduler.IsBusy,
+            $"the timeout of {stint} blames a thread pool that was not starved");
+    }
+
+    private static bool Says(Exception? error, string text) =>
+        error?.Message.Contains(text, StringComparison.Ordinal) == true;
+
+    private static void NoteCounts(
+        UserProcess process, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        if (now.State != last.State)
+        {
+            process.Happened.Add(Metrics.Transitions);
+        }
+
+        bool wasDisconnected = last.UnknownReason is QuorumUnknownReason.Disconnected;
+        if (!options.AsksOnce && wasDisconnected && now.UnknownReason == QuorumUnknownReason.Starting)
+        {
+            process.Happened.Add(Metrics.Connects);
+        }
+    }
+
+    // The process has disposed all. Some terms end before their work begins, and some connections before their use.
+    private static void CheckCounters(UserProcess process)
+    {
+        (Counts measured, Counts happened) = (process.Measured, process.Happened);
+        Require(
+            measured[Metrics.Transitions] == happened[Metrics.Transitions]
+                && measured[Metrics.Connects] >= happened[Metrics.Connects]
+                && measured[Metrics.FailedConnects] >= happened[Metrics.FailedConnects] - 1
+                && measured[Metrics.Terms] >= happened[Metrics.Terms],
+            $"the metrics of {process} do not count what has happened");
+    }
+
+    // Null if the error of a monitor without a lease, or of an election without a leader, names the reason.
+    private string? WhatIsMisnamed(UserProcess process, Daemon daemon)
+    {
+        Configuration configuration = Cluster.Configuration;
+        if (process.Raised is { UnknownReason: QuorumUnknownReason.LeaseUnavailable } raised
+            && !Says(raised.Error, configuration.Lack == Lack.NodeList ? "node list" : "statistics"))
+        {
+            return " names a wrong reason why it has no lease";
+        }
+
+        bool elects = process.ElectionClient is { Candidate.HasEnded: false, Published: not null };
+        return !elects || world.Setup.PacemakerStart is not null ? null
+            : configuration is { Nodes: 2, AllowsLeases: true }
+                && !(Says(process.Error, "three nodes")
+                    && Says(process.Error, "quorum device") == (configuration.Option == VoteOption.Device))
+                ? " does not say that two nodes cannot elect"
+            : TrueState(daemon) == QuorumState.Quorate && !configuration.IsExclusive(daemon.Totem.Ring.Members)
+                && process.Error is null
+                ? " does not say that its side lacks the majority"
+            : null;
+    }
+
+    // Votes and names that cannot be read are missing, and say why. Null if they do, or if they are there.
+    private static string? WhatIsWrongWithParts(QuorumMonitorOptions options, QuorumSnapshot raised, bool canBeRead) =>
+        (options.IncludeVotes && !IsRight(raised.VotesPart, canBeRead))
+            || (options.IncludeNames && !IsRight(raised.NamesPart, canBeRead))
+            ? " is wrong about whether votes or names can be read"
+            : null;
+
+    private static bool IsRight(ClusterPart? part, bool canBeRead) =>
+        part is not null && part.IsMissing != canBeRead && part.Error is null == canBeRead;
+
+    // For the metric and the health check.
+    private static void CheckAbsence(UserProcess process)
+    {
+        (Moment asked, Moment changedAt) = (Now, process.LeaderChangedAt);
+        TimeSpan absence = process.Election!.Absence;
+        Require(
+            changedAt != process.LeaderChangedAt || process.WellSince > changedAt - Slack || absence < Slack * 2
+                || (process.RaisedLeader is null
+                    && absence <= WithDrift(Now - changedAt) + Slack
+                    && WithDrift(absence) >= asked - changedAt - Slack),
+            $"{process} says that nobody has led for {absence}");
+    }
+}
