@@ -75,7 +75,8 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
                         await pause.ConfigureAwait(false);
                         isSoon = false;
                         noted = 0;
-                        if (await ReadInTimeAsync(service, sessionEnded).ConfigureAwait(false) is { } reading)
+                        if (await ReadInTimeAsync(service, sessionEnded).ConfigureAwait(false) is { } reading
+                            && !(next.IsCompletedSuccessfully && Outdates(notifications.Current)))
                         {
                             _backoff.Reset();
                             onRead(reading);
@@ -114,6 +115,9 @@ internal abstract class ServiceFollower<TConnection, TNotification>(
 
     // Takes a notification of the service. Returns whether the service has to be read again because of it.
     protected abstract bool Note(TNotification notification);
+
+    // Whether a reading is void if this notification has arrived while it was made.
+    protected virtual bool Outdates(TNotification notification) => false;
 
     // Null while there is nothing to read.
     protected abstract ValueTask<ServiceReading?> ReadAsync(

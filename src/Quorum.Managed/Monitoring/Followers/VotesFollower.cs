@@ -46,6 +46,9 @@ internal sealed class VotesFollower(
         }
     }
 
+    // The answer may have the votes of the new ring.
+    protected override bool Outdates(VoteQuorumNotification notification) => notification is VoteQuorumNodeListChanged;
+
     protected override async ValueTask<ServiceReading?> ReadAsync(
         VoteQuorumConnection connection, DateTimeOffset now, CancellationToken cancellationToken)
     {
