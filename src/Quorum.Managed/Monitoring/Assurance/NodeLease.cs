@@ -15,6 +15,9 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     private QuorumException? _statisticsError;
     private QuorumException? _groupError;
 
+    // A daemon gives no lease before it has shown statistics, because corosync 2.x has none.
+    private bool _hasStatistics;
+
     // Null before the first lease.
     public Moment? End => _start + _timing.Lease;
 
@@ -63,6 +66,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         _proof = null;
         _start = null;
         _statisticsError = _groupError = null;
+        _hasStatistics = false;
         _timing.ReadAgain();
     }
 
@@ -84,6 +88,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         else if (reading.State is { } counters)
         {
             _statisticsError = null;
+            _hasStatistics = true;
             if (_timing.Timing is { } timing)
             {
                 _wait.CountersRead(counters, reading.ReceivedAt, isCurrent, timing);
@@ -109,7 +114,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     // The ring is quorate and exclusive. A proof of a later ring must not count: that ring may lack the majority.
     public void Renew(ulong ringSequence)
     {
-        if (_proof is { } proof && proof.Ring.Sequence == ringSequence && DaemonRefusal is null)
+        if (_proof is { } proof && proof.Ring.Sequence == ringSequence && _hasStatistics && DaemonRefusal is null)
         {
             _start = Moment.Later(_start, proof.Start);
         }
