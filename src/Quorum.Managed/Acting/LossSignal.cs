@@ -16,12 +16,12 @@ internal static class LossSignal
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
             // There is no thread to be had. The token is cancelled all the same, its callbacks run on the pool.
-            _ = lost.CancelAsync();
+            Close(lost, unobservedError);
         }
     }
 
-    // For work that has ended. The token is cancelled when this returns. Callbacks that the work has left there run on
-    // the pool.
+    // For work that has ended, or without a thread. The token is cancelled when this returns. Its callbacks run on the
+    // pool.
     public static void Close(CancellationTokenSource lost, Action<Exception>? unobservedError)
     {
         Task callbacks = lost.CancelAsync();
