@@ -309,6 +309,24 @@ public sealed class ElectionTests
     }
 
     [Test]
+    public async Task Leader_of_Pacemaker_waits_for_hung_work_on_another_node_unless_its_key_says_otherwise()
+    {
+        (QuorumSimulator own, string key) = (_nodes.Simulators.First(), "quorum_managed.leader." + _name);
+        await using CpgConnection hung = await CpgConnection.ConnectAsync(
+            PatientOptions.At(_nodes.Simulators.Last().Endpoint));
+        await hung.JoinAsync(key);
+        own.SetKey(key, CmapValue.Of("version=1 token=7 since=1 hung=fence"));
+        await using LeaderElection election = new(_name, OptionsFor(own) with { Source = LeaderSource.Pacemaker });
+        Task<bool> run = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask);
+        await Wait.UntilAsync(
+            () => election.Error?.Message.Contains("still leads", StringComparison.Ordinal) == true, "the reason");
+        Assert.That(run.IsCompleted, Is.False);
+
+        own.SetKey(key, CmapValue.Of("version=1 token=8 since=1 hung=ignore"));
+        Assert.That(await Wait.ForAsync(run));
+    }
+
+    [Test]
     public async Task Two_nodes_are_told_to_let_Pacemaker_name_the_leader()
     {
         await _nodes.DisposeAsync();

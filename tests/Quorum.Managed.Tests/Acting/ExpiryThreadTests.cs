@@ -48,6 +48,17 @@ public sealed class ExpiryThreadTests
     }
 
     [Test]
+    public void Timer_that_is_disposed_leaves_nothing_at_the_users_clock()
+    {
+        SuspendableTimeProvider time = new();
+        IExpiryTimer timer = ExpiryThread.Create(time, static () => { });
+        timer.SetTo(time.Now() + TimeSpan.FromDays(1));
+        Assert.That(time.Armed, Is.EqualTo(1));
+        timer.Dispose();
+        Assert.That(time.Armed, Is.Zero);
+    }
+
+    [Test]
     public async Task Timer_runs_although_another_one_was_disposed()
     {
         Counter counter = new();

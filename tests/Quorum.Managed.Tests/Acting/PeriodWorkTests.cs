@@ -132,6 +132,23 @@ public sealed class PeriodWorkTests
         Assert.That(new[] { resigned, refused, ended }.Select(static term => term.TryEnter()), Has.All.False);
     }
 
+    // A host ends the process of hung work by this.
+    [TestCase(1001, false, false)]
+    [TestCase(1000, false, true)]
+    [TestCase(1001, true, true)]
+    public void Period_is_ending_within_the_grace_of_its_end_or_when_it_is_lost(int left, bool isLost, bool isEnding)
+    {
+        SuspendableTimeProvider time = new();
+        SharedTerm term = new("billing", new FakeTerm(1, time.Now() + TimeSpan.FromMilliseconds(left)));
+        if (isLost)
+        {
+            term.Lose();
+        }
+
+        PeriodWork work = new(static _ => Task.CompletedTask, Second, stopsInTime: true, time, null) { Owner = time };
+        Assert.That(work.RenewAndCheckEnding(term), Is.EqualTo(isEnding));
+    }
+
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
         new(work, Second, stopsInTime: false, time, null) { Owner = time };
 

@@ -34,6 +34,19 @@ public sealed class ElectionConnectorTests
         await stop.CancelAsync();
     }
 
+    [Test]
+    public async Task Attempt_that_fails_is_reported_and_repeated_after_a_second()
+    {
+        SuspendableTimeProvider time = new();
+        List<Exception?> reports = [];
+        Task<int> retrying = new ElectionConnector(new CorosyncConnectionOptions(), time)
+            .RetryAsync(_ => reports.Count == 0 ? throw Refused : Task.FromResult(1), reports.Add, default);
+        Assert.That(time.IsArmed(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1)));
+        time.Advance(TimeSpan.FromSeconds(1));
+        _ = await Wait.ForAsync(retrying);
+        Assert.That(reports, Is.EqualTo(new[] { Refused }));
+    }
+
     // corosync writes a line into its log for each attempt. A monitor pauses for 2.5 s to 5 s between two.
     [Test]
     public async Task Refused_election_tries_no_more_often_than_a_monitor()

@@ -38,6 +38,32 @@ public sealed class ElectionMemoryTests
         Assert.That(next.Recall(DateTimeOffset.UnixEpoch, Now).HighestToken, Is.EqualTo(clock.HighestToken));
     }
 
+    [Test]
+    public void Process_goes_on_where_no_file_can_be_made()
+    {
+        using ElectionMemory memory = ElectionMemory.Open("/proc", "billing");
+        memory.Keep(ElectionClock.Begin(Today, Now));
+        Assert.That(memory.Problem?.Message, Does.Contain("cannot be created"));
+    }
+
+    // Two processes of a node write in turn, and each knows more in one respect.
+    [Test]
+    public void File_keeps_the_latest_clock_and_the_highest_token_of_all_writers([Values] bool isClockFirst)
+    {
+        ElectionClock later = ElectionClock.Begin(Today.AddDays(1), Now);
+        ElectionClock elected = ElectionClock.Begin(Today, Now);
+        elected.HearToken(elected.Read(Now), Now);
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        memory.Keep(isClockFirst ? later : elected);
+        memory.Keep(isClockFirst ? elected : later);
+        ElectionClock next = memory.Recall(Today, Now);
+        Assert.That((next.AtStart, next.HighestToken), Is.EqualTo((later.AtStart, elected.HighestToken)));
+    }
+
+    [Test]
+    public void Clock_is_above_the_highest_token_even_if_the_file_has_an_earlier_clock() =>
+        Assert.That(ElectionClock.Continue(1, Long, Today, Now).Read(Now), Is.EqualTo(Long + 1));
+
     // Every user can make a file of this name in /dev/shm. The numbers in it decide the next token.
     [TestCase("link")]
     [TestCase("pipe")]

@@ -92,6 +92,27 @@ public sealed class BeatsTests
         Assert.That(_time.IsArmed(Interval, Interval));
     }
 
+    // A monitor waits for millions of beats with one token.
+    [Test]
+    public async Task Token_keeps_nothing_of_a_beat_that_is_over()
+    {
+        using CancellationTokenSource stop = new();
+        WeakReference round = await Task.Run(() =>
+        {
+            Beats beats = new(_time);
+            _ = beats.WaitAsync(_time.Now() + Interval, Interval, Interval, stop.Token);
+            _time.Advance(Interval);
+            return new WeakReference(beats);
+        });
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !round.IsAlive;
+            },
+            "the collection of the beat");
+    }
+
     // Returns the thread that was woken.
     private async Task<int> AtBeatAsync(Action ask)
     {

@@ -153,6 +153,111 @@ public sealed class GapJudgeTests
         Assert.That(pending, Is.EqualTo(new[] { true, true, false }));
     }
 
+    // The daemon may have stalled between its answer and its record. The limit is 0.4 token timeouts, or 250 ms.
+    [TestCase(3000, 1200, false)]
+    [TestCase(3000, 1201, true)]
+    [TestCase(500, 250, false)]
+    [TestCase(500, 251, true)]
+    public void Reading_that_was_slow_is_repeated_soon(int token, int reading, bool isSlow)
+    {
+        GapJudge judge = Connect(new());
+        judge.TimingRead(LeaseScene.TimingOf(token, token, 100));
+        Moment asked = _time.Now() - TimeSpan.FromMilliseconds(reading);
+        judge.Answered(true, null, new StallReading(default(StallRecord), false, asked), null);
+        Assert.That((judge.IsPending, judge.Interval?.TotalMilliseconds), Is.EqualTo((isSlow, isSlow ? 100 : 500)));
+    }
+
+    [TestCase(true, true, false)]
+    [TestCase(true, false, true)]
+    [TestCase(false, true, true)]
+    public void Only_a_single_question_takes_a_daemon_without_a_record_at_its_word(
+        bool asksOnce, bool isMissing, bool waits)
+    {
+        GapJudge judge = Connect(new() { AsksOnce = asksOnce });
+        judge.Answered(true, null, new StallReading(null, isMissing, _time.Now() - TimeSpan.FromSeconds(2)), null);
+        Assert.That(judge.IsPending, Is.EqualTo(waits));
+    }
+
+    [Test]
+    public void Answer_that_confirms_nothing_ends_no_gap([Values] bool hasSettleTime)
+    {
+        GapJudge judge = Connect(new() { RecoverySettleTime = hasSettleTime ? TimeSpan.FromSeconds(1) : null });
+        judge.Silent(Request());
+        for (int answer = 0; answer < 2; answer++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(2));
+            judge.Answered(false, null, new StallReading(default(StallRecord), false, _time.Now()), null);
+        }
+
+        Assert.That(judge.IsPending);
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    [Test]
+    public void Counters_are_wanted_only_after_a_record_and_with_a_sign_of_a_stall([Values] bool isMissing)
+    {
+        GapJudge judge = Connect(new());
+        StallReading reading = new(isMissing ? null : default(StallRecord), isMissing, _time.Now());
+        judge.Answered(false, null, reading, null);
+        Assert.That(judge.WantsCounters, Is.False);
+        judge.Resumed(isUndated: false);
+        Assert.That(judge.WantsCounters, Is.EqualTo(!isMissing));
+        judge.Silent(Request());
+        Assert.That(judge.WantsCounters, Is.False);
+    }
+
+    [Test]
+    public void Ring_that_was_reported_after_the_stall_ends_the_doubt_only_with_a_token_of_that_ring()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+        TokenState[] readings = [new(7, 1, 1, 1), new(7, 1, 1, 1), new(8, 2, 2, 2), new(9, 2, 2, 2)];
+        List<bool> pending = [];
+        foreach (TokenState counters in readings)
+        {
+            judge.Answered(true, _time.Now(), new StallReading(default(StallRecord), false, _time.Now()), counters);
+            pending.Add(judge.IsPending);
+        }
+
+        Assert.That(pending, Is.EqualTo(new[] { true, true, true, false }));
+    }
+
+    [Test]
+    public void Stall_within_a_gap_counts_after_a_second_silence()
+    {
+        GapJudge judge = Connect(new());
+        Answer(judge);
+        judge.Silent(Request());
+        StallRecord stall = new(_time.GetUtcNow().AddSeconds(1), TimeSpan.FromSeconds(9));
+        _time.Advance(TimeSpan.FromSeconds(2));
+        judge.Silent(Request());
+        judge.Answered(true, null, new StallReading(stall, false, _time.Now()), null);
+        Assert.That(judge.Doubt, Does.Contain("stalled"));
+    }
+
+    [Test]
+    public void Stall_before_the_last_answer_that_counted_is_over()
+    {
+        GapJudge judge = Connect(new());
+        StallRecord stall = new(_time.GetUtcNow().AddSeconds(-1), TimeSpan.FromSeconds(1));
+        Answer(judge);
+        judge.Silent(Request());
+        judge.Answered(true, null, new StallReading(stall, false, _time.Now()), null);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    [Test]
+    public void New_connection_judges_the_same_record_again()
+    {
+        GapJudge judge = Connect(new());
+        StallReading stalled = new(new StallRecord(_time.GetUtcNow(), TimeSpan.FromSeconds(5)), false, _time.Now());
+        judge.Answered(true, null, stalled, null);
+        judge.Connected(Request());
+        judge.Answered(true, null, stalled, null);
+        Assert.That(judge.Doubt, Does.Contain("stalled"));
+    }
+
     private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
 
     private GapJudge Connect(QuorumMonitorOptions options)

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Tests;
 /// <summary>The question of quorum status and quorum check.</summary>
 public sealed class SingleQuestionTests
 {
+    private static readonly TimeSpan TimeForProof = TimeSpan.FromSeconds(2);
     private static readonly RingId Ring = new(new NodeId(1), 0xd);
     private static readonly NodeList All = NodeList.Create([new(1), new(2), new(3)]);
 
@@ -35,6 +36,81 @@ public sealed class SingleQuestionTests
             _ => daemon.Tell(new QuorumChanged(true, Ring, All)),
             new NodeListChanged(Ring, All, NodeList.Empty, NodeList.Empty));
         Assert.That((answer.Snapshot.State, answer.IsOfOlderRing), Is.EqualTo((QuorumState.Quorate, false)));
+    }
+
+    [TestCase(true, QuorumState.Unknown, true)]
+    [TestCase(false, QuorumState.Inquorate, false)]
+    public async Task Answer_whose_ring_never_gets_its_quorum_is_given_after_a_while(
+        bool quorate, QuorumState state, bool isOfOlderRing)
+    {
+        FakeDaemon daemon = new();
+        daemon.Say(true, Ring, All);
+        daemon.Quorate = quorate;
+        daemon.Asked = () =>
+        {
+            daemon.Asked = null;
+            daemon.Tell(new NodeListChanged(new RingId(new NodeId(1), 0x11), All, NodeList.Empty, NodeList.Empty));
+        };
+        (SingleAnswer answer, _) = await AskLiveAsync(daemon);
+        Assert.That((answer.Snapshot.State, answer.IsOfOlderRing), Is.EqualTo((state, isOfOlderRing)));
+        Assert.That(answer.Facts.Newest?.Sequence, Is.EqualTo(0x11));
+    }
+
+    [Test]
+    public async Task Daemon_without_a_provider_is_reported_with_its_members_or_after_a_while([Values] bool hasRing)
+    {
+        FakeDaemon daemon = new() { Type = QuorumType.Free, Quorate = true };
+        daemon.Asked = () =>
+        {
+            daemon.Asked = null;
+            if (hasRing)
+            {
+                daemon.Say(true, Ring, All);
+            }
+        };
+        (SingleAnswer answer, _) = await AskLiveAsync(daemon);
+        Assert.That(
+            (answer.Snapshot.UnknownReason, answer.Facts.Answer, answer.Facts.Newest is not null),
+            Is.EqualTo((QuorumUnknownReason.NoQuorumProvider, (bool?)true, hasRing)));
+    }
+
+    [Test]
+    public void Refusal_of_the_question_reaches_the_caller()
+    {
+        QuorumException refusal = new(CorosyncError.Access, 0, Ipc.IpcStage.Request, "No.");
+        FakeDaemon daemon = new() { Asked = () => throw refusal };
+        daemon.Say(true, Ring, All);
+        Assert.That(() => AskLiveAsync(daemon), Throws.Exception.SameAs(refusal));
+    }
+
+    [Test]
+    public async Task Yes_that_cannot_be_proved_is_given_with_its_reason_after_the_time_for_a_proof()
+    {
+        FakeDaemon daemon = new() { RecordError = new IOException("No.") };
+        daemon.Say(true, Ring, All);
+        (SingleAnswer answer, TimeSpan took) = await AskLiveAsync(daemon);
+        Assert.That(answer.Snapshot.Error?.Message, Does.Contain("could not be read"));
+        Assert.That(took, Is.GreaterThan(TimeForProof));
+    }
+
+    // The clock moves only while the question waits for a timer.
+    private static async Task<(SingleAnswer Answer, TimeSpan Took)> AskLiveAsync(FakeDaemon daemon)
+    {
+        SuspendableTimeProvider time = new();
+        using MonitorIdentity identity = MonitorIdentity.Take("test");
+        QuorumMonitorOptions options = new() { AsksOnce = true, Identity = identity, MaxStaleness = Wait.Bound };
+        using MonitorCore core = new(options, time, static _ => { });
+        Moment start = time.Now();
+        Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
+            .AskAsync(await daemon.ConnectAsync(options, time, default), CancellationToken.None);
+        await Wait.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(time.IsArmed(default, TimeForProof / 4) ? 50 : 0));
+                return asking.IsCompleted;
+            },
+            "the answer");
+        return (await asking, time.Now() - start);
     }
 
     private static async Task<SingleAnswer> AskAsync(
