@@ -30,10 +30,14 @@ internal sealed class CheckedRule(ElectionClock clock)
     private (ElectionMessage Message, Moment At) _said;
     private Claim? _claim;
     private bool _owesWord;
+    private int _needlessWords;
     private long _highestClock;
     private long _highestToken;
     private Moment _leasedUntil;
     private Moment _termBegan;
+
+    // Its clock when it last read a message.
+    private (long AtStart, long HighestToken) _read;
 
     // Until when a leader that this candidate has never heard can lead.
     private Moment _unheardUntil;
@@ -98,10 +102,17 @@ internal sealed class CheckedRule(ElectionClock clock)
             sender.ProcessId != Strangers.Noise
                 && (sender.ProcessId == Strangers.NewerVersion) == (message.Word == ElectionWord.Unknown),
             $"{Process} takes a message of process {sender.ProcessId} for {message.Word}");
+        _read = (clock.AtStart, clock.HighestToken);
         if (member == _self)
         {
             NoteReturn(message, now);
             return;
+        }
+
+        if (IsLeading && HasLowToken)
+        {
+            // It must step down.
+            (Process as UserProcess)?.Node.Cluster.Disturb();
         }
 
         if (sender.ProcessId != Strangers.Liar)
@@ -144,6 +155,7 @@ internal sealed class CheckedRule(ElectionClock clock)
 
         CheckClaim(now, nodes, next?.Word == ElectionWord.Claim);
         CheckWord(now, next);
+        CheckFile();
         return next;
     }
 
@@ -291,6 +303,8 @@ internal sealed class CheckedRule(ElectionClock clock)
         }
 
         Checker.Require(holds == (message.Word == ElectionWord.Lead), $"{Process} says {message.Word}, which is wrong");
+        _needlessWords = message.Word != ElectionWord.Idle || _owesWord ? 0 : _needlessWords + 1;
+        Checker.Require(_needlessWords < 3, $"{Process} says again and again that it does not lead");
         Checker.Require(
             message.Clock > Math.Max(_highestClock, message.HighestToken) && message.Clock >= _said.Message.Clock
                 && message.HighestToken >= _highestToken && message.Clock < Strangers.MadeUpToken,
@@ -298,6 +312,21 @@ internal sealed class CheckedRule(ElectionClock clock)
         _claim = message.Word == ElectionWord.Claim ? new Claim(message) : _claim;
         _lastLeader = holds ? _self : _lastLeader;
         (_said, _owesWord, _sent[message]) = ((message, now), false, (now, _ring.Id));
+    }
+
+    // The next process of this node begins with all that this one has read.
+    private void CheckFile()
+    {
+        if (Process is UserProcess { Machine.FileTrouble: FileTrouble.None } process
+            && !process.World.Setup.HasTwoElections)
+        {
+            (long atStart, long highestToken) = TokenFile.NumbersOn(process.Machine);
+            Checker.Require(
+                atStart >= _read.AtStart && highestToken >= _read.HighestToken,
+                $"the file of {process} is behind what it has read");
+            Checker.Require(
+                (ulong)clock.HighestToken >= process.TokenInFile, $"{process} does not know the token in its file");
+        }
     }
 
     // One attempt to lead, until it is given up or its term has ended.

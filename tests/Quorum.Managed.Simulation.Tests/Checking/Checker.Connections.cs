@@ -12,11 +12,18 @@ internal sealed partial class Checker
     {
         UserProcess process = client.Process;
 
-        // The monitor of an election and the follower of names have pauses of their own.
+        // The monitor of an election and the follower of names have pauses of their own. A monitor of model V0 also
+        // connects to ask for model V1.
         bool isAlone = client.IsElection
-            ? client.Trackers == 0 && !HasManyMonitors
-            : client == process.MonitorClient && (service != Service.Cmap || !process.MonitorOptions!.IncludeNames);
-        Moment? last = client.IsElection && client.Denials.Count > 0 ? client.Denials.Values.MaxBy(static at => at.Ticks)
+            ? !client.HasHadMonitor && !HasManyMonitors
+            : client == process.MonitorClient && service switch
+            {
+                Service.Cmap => !process.MonitorOptions!.IncludeNames,
+                Service.Quorum => !client.IsConnected,
+                _ => true,
+            };
+        Moment? last =
+            client.IsElection && client.Denials.Count > 0 ? client.Denials.Values.MaxBy(static at => at.Ticks)
             : client.Denials.TryGetValue(service, out Moment before) ? before
             : null;
         Require(
@@ -43,6 +50,17 @@ internal sealed partial class Checker
         process.Kept[purpose] = session;
     }
 
+    // A reading of cmap gets a quarter of MaxStaleness, which begins a little before its request is sent.
+    public static void GivesUp(Session session, Moment askedAt)
+    {
+        (Client client, UserProcess process) = (session.Client, session.Client.Process);
+        Require(
+            session is not CmapSession { Purpose: null } || client != process.MonitorClient || !client.IsConnected
+                || process.StoppingSince is not null || session.MadeAt < client.Tracker!.TrackedAt
+                || Now - askedAt > process.MonitorOptions!.MaxStaleness / 7 || process.WellSince > askedAt - Slack,
+            $"{process} gives up a reading of cmap after {Now - askedAt}");
+    }
+
     // corosync keeps all messages while it cannot form a ring.
     public void SendsForLease(CpgSession session)
     {
@@ -54,7 +72,8 @@ internal sealed partial class Checker
 
     private void CheckBroken(UserProcess process)
     {
-        if (world.HasHadBursts || process.StoppingSince is not null || process.Node.Daemon is not { IsSteady: true } daemon)
+        if (world.HasHadBursts || process.StoppingSince is not null
+            || process.Node.Daemon is not { IsSteady: true } daemon)
         {
             return;
         }
@@ -74,5 +93,35 @@ internal sealed partial class Checker
                 !isNeeded || !(Now - quiet > limit + (Slack * 2)),
                 $"{process} has lost its connection for {purpose} {Now - ended} ago, and has no new one");
         }
+    }
+
+    // docs/leader.md: the leader pauses, and then leads again. So it stays a candidate after a long term that only its
+    // time has ended. A process without a call is none.
+    private void CheckCandidacy(UserProcess process)
+    {
+        Job[] jobs = [.. process.Jobs.Where(static job => job.Leads)];
+        if (jobs is [{ Restarts: true, Last: { Group: { } group, EndedAt: { } ended } last }]
+            && last is { Ending: Ending.Told, ResignedAt: null, HasCallEnded: false, Job.IsCancelling: false }
+            && last.ToldAt - last.BeganAt > TimeSpan.FromSeconds(10.5)
+            && process.WellSince < last.ToldAt - ElectionPause
+            && process.Node.FalteredUntil < last.ToldAt && process.Node.Daemon is { IsSynchronising: false }
+            && process.StoppingSince is null && Cluster.AreTokensOfClock && world.Setup.PacemakerStart is null)
+        {
+            Require(
+                !group.WasGivenUp || group.EndedAt < ended || group.EndedAt > ended + (ElectionPause * 1.5),
+                $"{process} leaves the candidates after a long term that it has not given up");
+        }
+
+        Require(
+            jobs is not [{ Last: { Group: CpgSession { Group: not null, HasEnded: false }, EndedAt: { } at } done }]
+                || (done.ResignedAt is null && done.Ending != Ending.ClearlyFinished)
+                || !(done.PromisedUntil > at + Slack) || Now < at + Slack || !IsCalmSince(process, done.BeganAt),
+            $"{process} has given up the lead, and stays first in line");
+        Require(
+            process is not PlainProcess || process.ElectionClient.Candidate is not { HasEnded: false }
+                || !Array.TrueForAll(jobs, job => job.Call is null && job.Running is null
+                    && Moment.Later(job.Last?.EndedAt, job.CallEndedAt) is var idle && IsCalmSince(process, idle)
+                    && Now > idle + ElectionPause + (Slack * 2)),
+            $"{process} has no call under way, and is still among the candidates");
     }
 }

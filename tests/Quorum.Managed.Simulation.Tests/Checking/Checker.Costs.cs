@@ -62,11 +62,17 @@ internal sealed partial class Checker
         Require(
             process.Sessions.Count <= process.MostConnections,
             $"{process} has too many connections: {string.Join(", ", process.Sessions)}");
+        Require(
+            !process.Sessions.Exists(static one => (one.Purpose is not null || one.IsPresence)
+                && one.EndedAt is { } ended
+                && Now > Moment.Later(one.Client.Process.WellSince, ended) + (LongestPause * 2)),
+            $"{process} keeps a connection that has ended");
         Require(process.Expiry.TimerCount <= 10, $"{process} collects timers of the expiry thread");
         CheckRequests(process.MonitorClient);
         CheckRequests(process.ElectionClient);
         CheckReconnect(process.MonitorClient);
         CheckBroken(process);
+        CheckCandidacy(process);
     }
 
     private void CheckRequests(Client client)
@@ -84,7 +90,8 @@ internal sealed partial class Checker
         (int requests, int connects) = (counts.Sum(), client.Connects - connectsBefore);
         client.Counted = (Now, [.. client.Requests], client.Connects, isCalm);
         Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
-        if (!isCalm || !wasCalm || _changedAt > since || process.Node.Daemon!.ServesSince + LongestPause > since
+        if (!isCalm || !wasCalm || _changedAt > since
+            || Moment.Later(process.Node.Daemon!.ServesSince, process.WellSince) + LongestPause > since
             || (client.IsElection && world.Setup.HasTwoElections))
         {
             return;
@@ -113,14 +120,15 @@ internal sealed partial class Checker
     // between. It reads the node list every 10 s, and IncludeNames every 5 s.
     private double MostRequests(Client client, QuorumMonitorOptions options, Service service)
     {
-        double pairs = options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
+        double pairs =
+            options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
         double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0);
         return service switch
         {
             Service.Quorum => 1.3 * (pairs + Math.Max(2 * pairs, 1 + (Window / options.EffectiveProbeInterval))),
             Service.VoteQuorum => 2,
             Service.Cmap => (3 * pairs) + (nodeLists * (12 + (4 * Cluster.Nodes.Length))),
-            _ => (2 * pairs) + (client.IsElection ? 15 : 2),
+            _ => (2 * pairs) + (client.IsElection ? 25 : 2),
         };
     }
 

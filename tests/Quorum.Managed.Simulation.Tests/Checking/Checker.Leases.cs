@@ -29,6 +29,12 @@ internal sealed partial class Checker
             CheckCandidate(session.Client);
         }
 
+        // The agent waits for each member. Work that still runs joins again in any case.
+        Require(
+            !session.IsPresence || session.Client.HasBeenPresent || session.Client.Yes is not null,
+            $"{process} joins the group of Pacemaker's leader before corosync has said yes");
+        session.Client.HasBeenPresent |= session.IsPresence;
+
         // The last group can still be leaving.
         Require(
             !session.IsOfLease || !IsCalm(session.Client) || !process.Sessions.Exists(other =>
@@ -58,6 +64,7 @@ internal sealed partial class Checker
         }
 
         UserProcess process = client.Process;
+        Require(Cluster.Configuration.AllowsLeases, $"{process} has a lease from a daemon that can give none");
         Require(snapshot.LeaseEnd is not null, $"{process} has a leased yes without an end");
         Moment end = TrueMoment(process, Moment.At(snapshot.LeaseEnd.GetValueOrDefault()));
         Moment stale = TrueMoment(process, snapshot.ConfirmedAt + options.MaxStaleness);
@@ -77,8 +84,9 @@ internal sealed partial class Checker
                 || !IsCalm(client),
             $"the lease of {process} has only {before?.End - Now} left while all is well");
         Require(
-            !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client)
-                || process.Kept.GetValueOrDefault(Purpose.Lease) is not CpgSession group || Now - group.Heard.At < Slack,
+            !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client) || Cluster.ReloadedAt.Ticks > 0
+                || process.Kept.GetValueOrDefault(Purpose.Lease) is not CpgSession group
+                || Now - group.Heard.At < Slack,
             $"the lease of {process} is renewed long after its message has come back");
         _leases.Remove(before!);
         Require(
@@ -89,6 +97,9 @@ internal sealed partial class Checker
             $"the lease of {process} ends {end - LeaseEnds(client)} later than the last round of the token allows");
 
         // A proof counts only when the timeouts have been read after it.
+        Require(
+            end + LeaseMargin <= client.Readings.TimingAt + WithDrift(client.ConsensusWithin(ReloadSpread).Longest),
+            $"the lease of {process} rests on a proof after which it has not read the timeouts");
         Moment byNew = process.Node.LastExclusiveRing!.WholeAt + WithDrift(process.Node.Timing.Consensus);
         Moment byOld = Cluster.ReloadedAt + WithDrift(world.Setup.Longest.Consensus);
         Require(

@@ -8,6 +8,9 @@ internal sealed partial class Checker
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
+    // A monitor that has nothing to wait for asks at once, and reads the record of stalls 0.1 s later.
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(250);
+
     // A leader that hangs keeps the lead for 5 s. The last leader gets half a second, and an attempt that fails one.
     private static readonly TimeSpan TimeToElect = TimeSpan.FromSeconds(7);
 
@@ -67,6 +70,8 @@ internal sealed partial class Checker
             }
 
             CheckCosts(process);
+            CheckParts(process);
+            CheckGroupError(process);
             CheckPace(process.MonitorClient);
             CheckPace(process.ElectionClient);
         }
@@ -128,7 +133,7 @@ internal sealed partial class Checker
             QuorumAssurance.Live when daemon.HasStalled || Cluster.Configuration.IsOld
                 || client.Process.Machine.Suspended > TimeSpan.Zero =>
                 longest.Exclusion + longest.Hold + TimeSpan.FromSeconds(1.5),
-            _ => TimeSpan.FromSeconds(0.3),
+            _ => Glance,
         };
 
         // docs/monitor.md: "Error says how long it stalled".
@@ -138,10 +143,16 @@ internal sealed partial class Checker
                 || Now - since < TimeSpan.FromSeconds(1),
             $"{client.Process} does not say why it doubts corosync's yes");
 
+        Require(
+            Now - since < TimeSpan.FromSeconds(0.7) || snapshot.IsQuorate
+                || (snapshot.State == QuorumState.Unknown && snapshot.RingSequence == daemon.Totem.Ring.Sequence),
+            $"{client.Process} is {snapshot}, although {daemon.Totem.Ring} is quorate and quiet");
+
         // Long timeouts can hide for seconds that the token has stopped.
         Moment until = options.Assurance == QuorumAssurance.Leased ? daemon.Totem.Ring.WholeAt : Now;
         Require(
-            until - since < WithDrift(limit) + TimeSpan.FromSeconds(0.7),
+            until - since
+                < WithDrift(limit) + TimeSpan.FromSeconds(limit == Glance && !MayHaveHadGap(client.Process) ? 0 : 0.7),
             $"{client.Process} is {snapshot}, although it has been connected to a quiet ring for {Now - since}");
     }
 
@@ -191,6 +202,7 @@ internal sealed partial class Checker
         // A request for votes or names can time out while the process or the daemon stands still.
         bool follows = process.MonitorOptions is { IncludeVotes: true } or { IncludeNames: true };
         Moment failed = Moment.Later(follows ? ServedSince(process) : null, daemon.TroubledUntil);
+        failed = Moment.Later(Leader?.Node.Daemon?.TroubledUntil, failed);
         Moment pausesEnd = Moment.Later(daemon.StartedAt, failed) + LongestPause;
         Moment yes = Moment.Later(process.MonitorClient.Steady?.Since, _lastTermBeganAt);
         Moment quiet = Moment.Later(quietSince, QuietSince(process.MonitorClient));
@@ -247,6 +259,11 @@ internal sealed partial class Checker
             return " finds no leader";
         }
 
+        if (leader == process && process.Jobs.Exists(static job => job is { Leads: true, Running: null }))
+        {
+            return " leads, and one of its calls does not work";
+        }
+
         return process.RaisedLeader is not { } known || known.NodeId.Value != leader.Node.Id
                 || known.IsThisNode != (leader.Node == process.Node) || known.Value != leader.ElectionOptions!.Value
                 || known.Source != _lastTerm?.Source || known.NodeName != Configuration.NameOf(leader.Node.Id)
@@ -255,7 +272,7 @@ internal sealed partial class Checker
                 && Math.Max(process.ElectionClient.TokenHeard, process.TokenInFile) > token
                 ? " knows a higher token than the leader's"
             : known.Election != process.Election.Name ? " names another election"
-            : process.Error is { } error ? $" has an old error: {error.Message}"
+            : (process.Error ?? process.ReadError) is { } error ? $" has an old error: {error.Message}"
             : null;
     }
 }

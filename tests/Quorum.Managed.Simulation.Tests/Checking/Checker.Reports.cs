@@ -1,3 +1,5 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Simulation.Tests;
 
 // The promises about what people read: errors name their true cause, and metrics count what has happened.
@@ -13,7 +15,8 @@ internal sealed partial class Checker
             $"{process} reports the same error again");
         Require(
             !Says(error, "has not let this process into the group")
-                || process.Sessions.Exists(static one => one is CpgSession && WithDrift(Now - one.MadeAt) >= JoinTimeout),
+                || process.Sessions.Exists(static one =>
+                    one is CpgSession && WithDrift(Now - one.MadeAt) >= JoinTimeout),
             $"{process} complains of a join that has only just begun");
     }
 
@@ -23,7 +26,8 @@ internal sealed partial class Checker
         UserProcess process = stint.Process;
         string period = stint.Job.Leads ? $"the term of '{UserProcess.ElectionName}'" : "quor";
         Require(
-            Says(error, period) && (!Says(error, "lease of") || stint.Process.MonitorOptions!.Assurance == QuorumAssurance.Leased),
+            Says(error, period)
+                && (!Says(error, "lease of") || process.MonitorOptions!.Assurance == QuorumAssurance.Leased),
             $"the timeout of {stint} names another period: {error.Message}");
         Require(
             !Says(error, "starved") || !(process.WellSince < stint.ToldAt - Slack) || Scheduler.IsBusy,
@@ -100,8 +104,50 @@ internal sealed partial class Checker
         Require(
             changedAt != process.LeaderChangedAt || process.WellSince > changedAt - Slack || absence < Slack * 2
                 || (process.RaisedLeader is null
-                    && absence <= WithDrift(Now - changedAt) + Slack
-                    && WithDrift(absence) >= asked - changedAt - Slack),
+                    && absence * 0.99 <= Now - changedAt + Slack
+                    && absence * 1.01 >= asked - changedAt - Slack),
             $"{process} says that nobody has led for {absence}");
+    }
+
+    // Votes and names are read again as soon as their service reports a change.
+    private void CheckParts(UserProcess process)
+    {
+        if (process.MonitorClient.Published is not (_, { State: not QuorumState.Unknown, IsChanging: false } now)
+            || process.Node.Daemon is not { IsSteady: true } daemon || process.StoppingSince is not null)
+        {
+            return;
+        }
+
+        Require(
+            !HadTimeToRead(Purpose.Votes, daemon.ReportedAt) || now.RingSequence != daemon.Totem.Ring.Sequence
+                || now.Votes is not null,
+            $"{process} does not have the votes of its ring");
+        Require(
+            !HadTimeToRead(Purpose.Names, daemon.RenamedAt) || Cluster.Configuration.Lack == Lack.NodeList
+                || string.Equals(now.Names?[new NodeId(1)], Cluster.FirstName, StringComparison.Ordinal),
+            $"{process} does not have the new name of a node");
+
+        bool HadTimeToRead(Purpose purpose, Moment changedAt) =>
+            process.Kept.GetValueOrDefault(purpose) is { HasEnded: false } session && session.MadeAt < changedAt - Slack
+                && ServedSince(process) is { } served && Now > Moment.Later(served, changedAt) + (Slack * 2);
+    }
+
+    // A lease whose group is refused says so, and stops saying so when it has joined again.
+    private static void CheckGroupError(UserProcess process)
+    {
+        if (process.MonitorClient is not { Published: var (_, now), IsConnected: true } client
+            || process.World.HasHadBursts || process.Election is not null || process.StoppingSince is not null
+            || process.Kept.GetValueOrDefault(Purpose.Lease) is not CpgSession group
+            || process.Node.Daemon is not { IsSteady: true } daemon || process.WellSince > Now - LongestPause
+            || daemon.CmapRefusedUntil is not null || client.Tracker!.TrackedAt > group.MadeAt)
+        {
+            return;
+        }
+
+        Require(
+            now.UnknownReason != QuorumUnknownReason.LeaseExpired || !(group.EndedAt < Now - (Slack * 4))
+                || group.WasGivenUp
+                || !daemon.Troubles.Exists(static one => one.Symptom is Symptom.Refuses or Symptom.Denies),
+            $"the lease of {process} cannot use its group, and does not say so");
     }
 }

@@ -27,10 +27,17 @@ internal sealed partial class Checker
         process.StoppingSince is not null || !IsCalmSince(process, asked),
         $"a question of {process} fails while all is well: {error.Message}");
 
-    private static void CheckQuestions(UserProcess process) => Require(
-        process.AskingSince is not { } since
-            || Now < Moment.Later(process.WellSince, since) + WithDrift(Questions.Timeout) + Slack,
-        $"a request of {process} has not ended at its timeout");
+    private void CheckQuestions(UserProcess process)
+    {
+        Require(
+            process.AskingSince is not { } since
+                || Now < Moment.Later(process.WellSince, since) + WithDrift(Questions.Timeout) + Slack,
+            $"a request of {process} has not ended at its timeout");
+        Require(
+            process.ListingSince is not { } asked || Now - asked < Questions.Timeout * 2
+                || !IsCalmSince(process, asked),
+            $"{process} asks who leads while all is well, and gets no answer");
+    }
 
     // Whether nothing has happened, from a little before the question until now, that could spoil its answer.
     private bool IsCalmSince(UserProcess process, Moment asked) =>
@@ -81,6 +88,8 @@ internal sealed partial class Checker
         CheckDetails(client, options, now, last);
         CheckMembers(client, now, last);
         CheckGap(client, options, now, last);
+        CheckRecord(client, options, now, last);
+        CheckSettleTime(client, options, now, last);
     }
 
     private static (bool?, string?, bool?, string?, string?) PartsOf(QuorumSnapshot snapshot) => (
@@ -114,8 +123,8 @@ internal sealed partial class Checker
             $"the first yes of {process} does not say whether it is exclusive");
         Require(
             now.UnknownReason != QuorumUnknownReason.AwaitingDevice
-                || Cluster.Configuration.Option == VoteOption.Device,
-            $"{process} waits for a quorum device that does not exist");
+                || (Cluster.Configuration.Option == VoteOption.Device && !(client.RingOfLoss <= now.RingSequence)),
+            $"{process} waits for a quorum device that does not exist, or has nothing to decide");
         Require(
             now.UnknownReason != QuorumUnknownReason.Disconnected || now.Error is not null
                 || (last.UnknownReason is QuorumUnknownReason.NotStarted or QuorumUnknownReason.Disconnected
@@ -125,6 +134,9 @@ internal sealed partial class Checker
             now.UnknownReason is not (QuorumUnknownReason.LeaseExpired or QuorumUnknownReason.LeaseUnavailable
                 or QuorumUnknownReason.NotExclusive) || options.Assurance == QuorumAssurance.Leased,
             $"{process} has no leases, and is {now.UnknownReason}");
+        Require(
+            !Says(now.Error, "has no node list") || client.Readings.HadNoVotes,
+            $"{process} complains of a node list that it has not read yet");
         Require(
             now.UnknownReason != QuorumUnknownReason.LeaseExpired || !IsCalm(client),
             $"the lease of {process} has expired while all is well");

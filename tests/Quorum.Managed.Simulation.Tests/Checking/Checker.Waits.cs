@@ -43,6 +43,13 @@ internal sealed partial class Checker
             Now >= from + WithoutDrift(least)
                 || (Cluster.ReloadedAt.Ticks > 0 && Cluster.ReloadedAt > from - ReloadSpread),
             $"{client.Process} says yes in {stay.Ring} {from + least - Now} before the end of its wait");
+
+        // The monitor asks when the wait of its first ring ends.
+        Require(
+            client.Tracker.HasConfirmed || connected < stay.EnteredAt || !IsCalmSince(client.Process, connected)
+                || world.HasHadBursts || client.Tracker.Daemon.TroubledUntil > connected - LongestPause
+                || Now < connected + wait + second + (Slack / 2),
+            $"{client.Process} says yes in {stay.Ring} {Now - connected} after it has connected");
     }
 
     private void CheckGap(Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
@@ -61,7 +68,8 @@ internal sealed partial class Checker
             && TrueMoment(process, now.ConfirmedAt) > woke + Slack && now.ConfirmedAt != last.ConfirmedAt)
         {
             Require(
-                daemon.Totem.Stays[^1].EnteredAt > woke - Slack || Now > woke + (exclusion * 0.8),
+                daemon.Totem.Stays[^1].EnteredAt > woke - Slack
+                    || Now > woke + WithoutDrift(world.Setup.Shortest.Exclusion + TimeSpan.FromSeconds(0.9)),
                 $"{process} believes corosync {Now - woke} after its stall, without a new ring");
         }
 
@@ -81,7 +89,7 @@ internal sealed partial class Checker
 
     // Whether anything can have kept a monitor of this process from its answers.
     private bool MayHaveHadGap(UserProcess process) =>
-        world.HasHadBursts || process.WellSince.Ticks > 0 || process.Node.HasFaltered
+        world.HasHadBursts || process.WellSince.Ticks > 0 || process.Node.FalteredUntil > process.StartedAt
             || process.Node.Daemon is { IsSynchronising: true };
 
     // How long after since a Live monitor may doubt a daemon that has recorded a stall. The doubt lasts until a token
@@ -97,8 +105,52 @@ internal sealed partial class Checker
         (Timing timing, Moment entered) = (world.Setup.Longest, daemon.Totem.Stays[^1].EnteredAt);
         Moment forgotten = woke + timing.Exclusion + TimeSpan.FromSeconds(1.2);
         bool hasLaterRing = entered > Moment.Later(woke, client.Process.WellSince) + NoticedStall
-            && client.Tracker!.TrackedAt < entered && client.Published!.Value.Options.Connection.Model == QuorumModel.V1;
+            && client.Tracker!.TrackedAt < entered
+            && client.Published!.Value.Options.Connection.Model == QuorumModel.V1;
         return client.Tracker!.TrackedAt > forgotten ? TimeSpan.FromSeconds(0.3)
-            : (hasLaterRing || since > forgotten ? TimeSpan.Zero : forgotten - since) + timing.Hold + TimeSpan.FromSeconds(1);
+            : (hasLaterRing || since > forgotten ? TimeSpan.Zero : forgotten - since)
+                + timing.Hold + TimeSpan.FromSeconds(1);
+    }
+
+    // A yes that rests on the record of stalls: it was read after the last gap, neither too soon after an answer nor
+    // too late. If it showed a stall, a token has come since.
+    private void CheckRecord(Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        if (now.Basis != QuorumBasis.NoStall || now.ConfirmedAt == last.ConfirmedAt || client.IsElection)
+        {
+            return;
+        }
+
+        (UserProcess process, Readings readings) = (client.Process, client.Readings);
+        Moment confirmed = TrueMoment(process, now.ConfirmedAt) + WithDrift(Now - Scheduler.StepBeganAt);
+        TimeSpan longest = world.Setup.Longest.Token * 0.4;
+        Require(
+            readings.Record is var (asked, answered, read)
+                && WithDrift(read - answered) >= TimeSpan.FromMilliseconds(99)
+                && read - asked < WithDrift(longest)
+                && (options.AsksOnce
+                    || !(readings.GapEndedBy > asked + WithDrift(longest) && readings.GapEndedBy <= confirmed)),
+            $"{process} says that corosync has not stalled, and has not read its record at the right time");
+        Require(
+            client.Tracker!.Daemon is not { LastStall: var (woke, length), CmapRefusedUntil: null } daemon
+                || length < NoticedStall || confirmed < woke + Slack || IsStallUndated(daemon) || options.AsksOnce
+                || !(client.Tracker.ConfirmedAt < woke - length) || process.WellSince > woke
+                || daemon.TroubledUntil > woke || readings.TokenAfter >= woke,
+            $"{process} believes corosync after its stall, and has not seen a token come");
+    }
+
+    // docs/monitor.md: after a gap only this time counts.
+    private static void CheckSettleTime(
+        Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        if (options.RecoverySettleTime is not { } settle)
+        {
+            return;
+        }
+
+        client.StaleAt = now is { UnknownReason: QuorumUnknownReason.Stale, IsChanging: false } ? Now : client.StaleAt;
+        Require(
+            !now.IsQuorate || last.IsQuorate || !(WithDrift(Now - client.StaleAt ?? settle) < settle),
+            $"{client.Process} says yes {Now - client.StaleAt} after a gap, before its RecoverySettleTime is over");
     }
 }

@@ -94,66 +94,6 @@ internal sealed partial class Checker
         }
     }
 
-    // RunWhileQuorateAsync, RunWhileLeaderAsync or a background service has returned or thrown.
-    public void CallEnded(Job job, bool hasFinished, Exception? error)
-    {
-        (Stint? last, UserProcess process) = (job.Last, job.Process);
-        if (hasFinished || error is WorkException)
-        {
-            Require(
-                last is { HasCallEnded: false, EndedAt: not null, Ending: not Ending.Told },
-                $"{last} counts as finished, although it ended because its time had");
-        }
-        else if (error is TimeoutException)
-        {
-            Require(
-                last is { HasCallEnded: false } && !((last.EndedAt ?? Now) - last.ToldAt < last.LeastGrace - Slack
-                    && process.AwakeSince < last.ToldAt - Slack),
-                $"{last} is said to have outlived its grace, and has not");
-            if (last is not null)
-            {
-                CheckTimeoutMessage(last, error);
-                last.IsOverdue = true;
-            }
-        }
-        else
-        {
-            Require(error is null, $"a call of {process} fails: {error}");
-            Require(last is not { EndedAt: null } || process is HostedProcess, $"the call ends before {last}");
-        }
-
-        last?.HasCallEnded = true;
-    }
-
-    // How a call without a host may end.
-    public static void CheckEnd(Job job, Task<bool> call, bool isCancelled, bool isDisposed)
-    {
-        bool isFalse = call is { IsCompletedSuccessfully: true, Result: false };
-        Require(!isFalse || !job.Restarts, $"a call of {job.Process} returns false, although it has Restart");
-        Require(
-            !isFalse || !(job.CancelledAt < job.Last!.EndedAt) || !(job.Leads || job.IsCancelling),
-            $"a call of {job.Process} returns false, although it was cancelled");
-        Require(!call.IsCanceled || isCancelled, $"a call of {job.Process} ends as cancelled, and was not");
-        Require(
-            call.Exception?.InnerException is not ObjectDisposedException || isDisposed,
-            $"a call of {job.Process} ends as disposed, and was not");
-    }
-
-    // DisposeAsync waits for the work, and for nothing else while all is well.
-    public void ElectionDisposed(UserProcess process, Moment began)
-    {
-        Stint[] stints = [.. process.Jobs.Where(static job => job.Leads).Select(static job => job.Last).OfType<Stint>()];
-        Moment ended = stints.Aggregate(began, static (latest, stint) => Moment.Later(stint.EndedAt ?? stint.ToldAt + stint.Job.MostGrace, latest));
-        Require(
-            Array.TrueForAll(stints, static stint => stint.EndedAt is not null)
-                || Array.Exists(stints, static stint => !(Now - stint.ToldAt < stint.LeastGrace - Slack) || stint.IsOverdue)
-                || WithDrift(Now - began) >= DisposeTimeout || process.AwakeSince > began - DisposeTimeout,
-            $"{process} has disposed its election, and its work still runs");
-        Require(
-            Now < ended + (Slack * 3) || !IsCalmSince(process, began),
-            $"{process} needs {Now - ended} more than its work to dispose its election");
-    }
-
     // The work must have outlived its grace, and either its right to act or the host's ShutdownTimeout.
     public void EndedByLibrary(UserProcess process)
     {
@@ -163,16 +103,9 @@ internal sealed partial class Checker
         bool IsTooLate(Stint stint) => !(stint.EndedAt < Now - Slack)
             && (process.AwakeSince > stint.BeganAt || Now - stint.ToldAt > stint.Job.LeastGrace + ExitDelay - Slack)
             && (!WasCalm(process, stint.ToldAt ?? Now) || stint.RefusedAt is not null
-                || Now - (process.StoppingSince ?? stint.ToldAt) > HostedProcess.ShutdownTimeout - Slack);
+                || Now - process.StoppingSince > HostedProcess.ShutdownTimeout - Slack
+                    || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
     }
-
-    // The process may end now. If a connection closes while its join waits, corosync can keep a dead member forever.
-    public static void Disposed(UserProcess process) => Require(
-        !process.Sessions.Exists(static session =>
-            session is CpgSession { IsJoining: true } joining && Now - joining.JoinAskedAt < DisposeTimeout - Slack)
-            || Now - process.StoppingSince > DisposeTimeout - Slack
-            || process.Jobs.Exists(static job => job.Last is { IsOverdue: true } or { EndedAt: null }),
-        $"{process} has disposed its election while a join waits");
 
     // Runs in the process, several times a second.
     public void Audit(UserProcess process)
@@ -186,11 +119,7 @@ internal sealed partial class Checker
                 CheckPresence(stint);
             }
 
-            Require(
-                job is not { Call: not null, Running: null, CancelledAt: { } cancelled }
-                    || !HadTime(Moment.Later(job.Last?.EndedAt, cancelled), cancelled + (Slack * 2), Now)
-                    || !IsCalmSince(process, cancelled),
-                $"a call of {process} goes on after it was cancelled");
+            CheckCancelled(job);
         }
 
         CheckQuestions(process);
@@ -211,6 +140,7 @@ internal sealed partial class Checker
             if (process.Election is not null)
             {
                 CheckAbsence(process);
+                process.ReadError = process.Election.Error;
             }
         }
     }
@@ -253,7 +183,8 @@ internal sealed partial class Checker
         stint.Loss ??= loss.At < Now ? loss : null;
         stint.Loss ??= stint.RefusedAt is { } refused ? (refused, "the store has refused its token") : null;
         Require(
-            stint.EndedAt is not null || stint.Lost.IsCancellationRequested || stint.Job.CancelledAt is not { } cancelled
+            stint.EndedAt is not null || stint.Lost.IsCancellationRequested
+                || stint.Job.CancelledAt is not { } cancelled
                 || !HadTime(stint.Job.IsCancelling ? process.AwakeSince : process.WellSince, cancelled, Now),
             $"{stint} is not told to stop, although its call was cancelled");
         if (stint.Lost.IsCancellationRequested || (stint.EndedAt is not null && process.StoppingSince is not null))

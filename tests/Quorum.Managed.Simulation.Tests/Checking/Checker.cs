@@ -35,6 +35,7 @@ internal sealed partial class Checker(World world)
         UserProcess process = client.Process;
         CheckSnapshot(client, options, snapshot, last);
         NoteCounts(process, options, snapshot, last);
+        client.HasHadMonitor = true;
         if (!client.IsElection || options.Assurance == QuorumAssurance.Leased)
         {
             bool isStopped = snapshot.UnknownReason == QuorumUnknownReason.Stopped;
@@ -47,7 +48,7 @@ internal sealed partial class Checker(World world)
             client.Steady = !isSteady ? null
                 : client.Steady?.Ring == snapshot.RingSequence ? client.Steady
                 : (snapshot.RingSequence!.Value, Now);
-            client.Tracker?.HasConfirmed |= isSteady && snapshot.ConfirmedAt > last.ConfirmedAt;
+            client.Tracker?.ConfirmedAt ??= isSteady && snapshot.ConfirmedAt > last.ConfirmedAt ? Now : null;
             client.YesSince = snapshot.IsQuorate && !last.IsQuorate ? Scheduler.StepBeganAt : client.YesSince;
         }
 

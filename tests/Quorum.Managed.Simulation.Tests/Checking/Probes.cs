@@ -20,6 +20,9 @@ internal static class Probes
         {
             Client client = ClientOf(process, options);
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
+            client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
+            client.Readings.TimingAt = Scheduler.Now;
+            Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)
             {
                 client.NoteTiming(monitor, process.World.Checker.TimingWith(timing.Consensus));

@@ -47,6 +47,7 @@ internal enum Fault
     Terminate,
     Suspend,
     SuspendInCall,
+    SuspendBeforeTask,
     ThreadStalls,
     Starve,
     Resign,
@@ -108,11 +109,14 @@ internal sealed class Faults(World world)
         Note($"the processes of {node} are suspended for {Story.Of(time)}", strike);
     }
 
-    public void HoldMessages(CpgSession session, TimeSpan time)
+    public void HoldMessages(CpgSession? session, TimeSpan time)
     {
         Strike strike = new(this);
-        Trouble trouble = new(Symptom.Fails, null, session, strike.Defer());
-        Note(Begin(trouble, session.Daemon, time, $"the {session} can send nothing"), strike);
+        if (session is { HasEnded: false })
+        {
+            Trouble trouble = new(Symptom.Fails, null, session, strike.Defer());
+            Note(Begin(trouble, session.Daemon, time, $"the {session} can send nothing"), strike);
+        }
     }
 
     public void FailCmap(Node node, TimeSpan time)
@@ -153,7 +157,8 @@ internal sealed class Faults(World world)
         {
             Trouble trouble = new(how, service, null, strike.Defer());
             daemon.Sessions.FindAll(one => trouble.Affects(one.Service, one) && !one.IsPresence).ForEach(Break);
-            Note(Begin(trouble, daemon, time, $"corosync on {node} {how} the clients of {service?.ToString() ?? "all"}"), strike);
+            string what = service is null ? "corosync" : $"the service {service}";
+            Note(Begin(trouble, daemon, time, $"{what} on {node} {how}"), strike);
         }
     }
 
@@ -399,6 +404,9 @@ internal sealed class Faults(World world)
             case Fault.SuspendInCall:
                 process.PauseInCall(time, strike.Defer());
                 return $"{process} is suspended in the next call of its work, for {Story.Of(time)}";
+            case Fault.SuspendBeforeTask:
+                process.PauseBeforeTask(time, strike.Defer());
+                return $"{process} is suspended before its next task, for {Story.Of(time)}";
             case Fault.ThreadStalls when process.Election is not null:
                 TimeSpan cut = time * Chance.Between(0.2, 0.55);
                 Action then = strike.Defer() + (() => Apply(Fault.CutOff, process.Node, cut));
@@ -426,7 +434,7 @@ internal sealed class Faults(World world)
         // The last slow answer comes 0.7 s later.
         TimeSpan lasts = trouble.Symptom == Symptom.IsSlow ? time + TimeSpan.FromSeconds(0.7) : time;
         daemon.Troubles.Add(trouble);
-        daemon.Node.HasFaltered = true;
+        daemon.Node.Falter(lasts);
         daemon.TroubledUntil = Moment.Later(daemon.TroubledUntil, Scheduler.Now + lasts);
         Cluster.Disturb(lasts);
         return Until(time, Repair, what);

@@ -15,24 +15,30 @@ internal sealed partial class Plot
         return
         [
             UnseenAsync,
-            .. Times(2, true, BreaksAsync),
+            .. Times(3, true, BreaksAsync),
+            NoThreadsAsync,
+            .. Times(2, true, LastLookAsync),
             .. Times(2, true, NotAdmittedAsync),
             .. Times(2, setup.HasLeases, JamAsync),
             .. Times(setup.HasHosts ? 9 : 1, !setup.HasExec, HangsAsync),
             .. Times(5, isLive, ClockAsync),
-            .. Times(3, isFirst && elects && hasSides && isPlain, TakeoverAsync),
+            .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
-            .. Times(4, isFirst && hasSides && isPlain && Timing.Token.TotalSeconds >= 3, BystanderAsync),
-            .. Times(4, isFirst && hasSides && isPlain && setup.HasLeases, ReturnAsync),
-            .. Times(3, setup.PacemakerStart == TimeSpan.Zero, MaintenanceAsync),
-            .. Times(3, setup.PacemakerStart == TimeSpan.Zero, ForgeryAsync),
+            .. Times(10, isFirst && hasSides && isPlain && Timing.Token.TotalSeconds >= 3, BystanderAsync),
+            .. Times(12, isFirst && hasSides && isPlain && setup.HasLeases, ReturnAsync),
+            .. Times(8, setup.PacemakerStart == TimeSpan.Zero, MaintenanceAsync),
+            .. Times(5, setup.PacemakerStart == TimeSpan.Zero, ForgeryAsync),
+            .. Times(8, setup.PacemakerStart == TimeSpan.Zero, MoveAsync),
             .. Times(2, elects, StrangerAsync),
             .. Times(1, elects, UnannouncedAsync),
             .. Times(7, isLive, NoRecordAsync),
             .. Times(4, elects, StuckAsync),
             .. Times(3, elects && Timing.Consensus > TimeSpan.FromSeconds(4), SpeechlessAsync),
-            .. Times(1, elects, ForgettingAsync),
+            .. Times(2, elects, ForgettingAsync),
+            .. Times(3, elects, ContestAsync),
+            .. Times(2, elects && hasSides, PauseAsync),
+            .. Times(9, setup.HasSettleTimes && isLive, StallAsync),
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
             .. Times(1, Cluster.Nodes.Length == 3 && setup.PacemakerStart is null, MinorityAsync),
             .. Times(9, Timing != setup.Reloaded, ReloadAsync),
@@ -112,9 +118,23 @@ internal sealed partial class Plot
         world.WorkHangs = world.Pacemaker.IsInMaintenance = false;
     }
 
-    // Pacemaker's key appears on a second node, while the first one leads.
+    // Pacemaker stops the resource. Just when the leader has read that, its thread pool is starved.
+    private async Task MoveAsync()
+    {
+        faults.Apply(Fault.ResourceMoved, Victim(), default);
+        faults.Apply(Fault.Starve, await NextAsync(Occasion.KeyIsMissed, atOnce: true) ?? Victim(), Glance * 30);
+        await Scheduler.Sleep(Glance * 30);
+    }
+
+    // Pacemaker's key appears on a second node, while the first one leads. All may have lost cmap before.
     private async Task ForgeryAsync()
     {
+        if (Chance.OneIn(2))
+        {
+            world.Processes.SelectMany(static process => process.Sessions).OfType<CmapSession>()
+                .Where(static session => !session.HasEnded).ToList().ForEach(faults.Break);
+        }
+
         await Scheduler.Sleep(Glance * 60);
         await UntilWellAsync();
         if (world.Checker.Leader is { } leader && Cluster.Nodes.Length > 1)
@@ -129,7 +149,7 @@ internal sealed partial class Plot
     // The leader resigns, and the next one cannot announce itself for longer than a request may take.
     private async Task UnannouncedAsync()
     {
-        
+
         foreach (Daemon daemon in Cluster.Daemons)
         {
             daemon.Each<CpgSession>(session =>
@@ -148,10 +168,11 @@ internal sealed partial class Plot
     // A service refuses its clients until their pauses are long. Later their connections break, one after the other.
     private async Task BreaksAsync()
     {
-        Node node = Victim();
-        if (Chance.OneIn(2))
+        UserProcess? follower = world.Processes.Find(static one => one.Kept.ContainsKey(Purpose.Votes));
+        Node node = follower?.Node ?? world.Checker.Leader?.Node ?? Victim();
+        if (!Chance.OneIn(3))
         {
-            faults.Refuse(node, Chance.Of(Service.Cpg, Service.VoteQuorum), Symptom.Refuses, Glance * 30);
+            faults.Refuse(node, follower is null ? Service.Cpg : Service.VoteQuorum, Symptom.Refuses, Glance * 30);
             await Scheduler.Sleep(Glance * 30);
             await UntilWellAsync();
             await Scheduler.Sleep(Timing.Consensus);
@@ -290,6 +311,25 @@ internal sealed partial class Plot
         await Scheduler.Sleep(time);
     }
 
+    // The programs of a node have reached their limit of threads when their daemon is shut down.
+    private async Task NoThreadsAsync()
+    {
+        Node node = Victim();
+        world.Processes.ForEach(process => process.LacksThreadsUntil = Scheduler.Now + (Glance * 5));
+        faults.Apply(Fault.DaemonStops, node, Glance);
+        await Scheduler.Sleep(Glance * 7);
+    }
+
+    // A program is suspended when its work is about to begin again, until its yes or its term is over.
+    private async Task LastLookAsync()
+    {
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        faults.Apply(Fault.SuspendBeforeTask, node, Chance.Seconds(2.2, 3) + Timing.Consensus);
+        faults.Apply(Fault.DaemonStalls, node, TimeSpan.FromSeconds(2.3));
+        await Scheduler.Sleep((Timing.Exclusion * 2) + (Glance * 60));
+        world.Processes.ForEach(static process => process.ForgetWantedPause());
+    }
+
     // The leader stands still for longer than its term, and goes on before the others give it up.
     private async Task StuckAsync()
     {
@@ -307,6 +347,46 @@ internal sealed partial class Plot
         faults.Pause(node, time);
         faults.Hang(world.Checker.Leader?.ElectionClient.Candidate, Chance.Seconds(4, 7));
         await Scheduler.Sleep(time);
+    }
+
+    // The leader is killed. While the next one waits for the end of its term, strangers speak or nothing can be sent.
+    private async Task ContestAsync()
+    {
+        faults.Apply(Fault.Kill, world.Checker.Leader?.Node ?? Victim(), default);
+        if (Chance.OneIn(2))
+        {
+            TimeSpan time = Chance.Seconds(1, 2.5);
+            world.Processes.ForEach(process => faults.HoldMessages(process.ElectionClient.Candidate, time));
+            await Scheduler.Sleep(time);
+        }
+
+        for (int count = 0; count < 5; count++)
+        {
+            await Scheduler.Sleep(Chance.UpTo(Glance * 5));
+            faults.Apply(Fault.StrangerSpeaks, Victim(), default);
+        }
+    }
+
+    // The token stops for so long that the leader's work is told to stop, and often not so long that its lease ends.
+    // Or the leader resigns.
+    private async Task PauseAsync()
+    {
+        await Scheduler.Sleep(Glance * Chance.Of(0, 110, 110));
+        Node leads = world.Checker.Leader?.Node ?? Victim();
+        Node other = Chance.Of([.. Cluster.Nodes.Where(node => node != leads)]);
+        (Fault fault, Node node) =
+            Chance.Of((Fault.DaemonStalls, other), (Fault.DaemonStalls, other), (Fault.Resign, leads));
+        faults.Apply(fault, node, _token * Chance.Between(0.5, 0.95));
+        await Scheduler.Sleep(_token + (Glance * 15));
+    }
+
+    // One gap, and then a program that starts after it.
+    private async Task StallAsync()
+    {
+        (Node node, TimeSpan time) = (Victim(), Chance.Seconds(1.2, 3));
+        faults.Apply(Chance.Of(Fault.DaemonStalls, Fault.MachineSleeps, Fault.Suspend), node, time);
+        await Scheduler.Sleep(time + Chance.UpTo(Timing.Exclusion));
+        faults.Apply(Chance.Of(Fault.Kill, Fault.ConnectionBreaks, Fault.DaemonStops), node, Glance);
     }
 
     // All processes that know the highest token are replaced.

@@ -25,7 +25,7 @@ internal sealed partial class Plot(World world, Faults faults)
         // The checker ends each of these waits that lasts too long.
         await Scheduler.Sleep(Chance.Seconds(0, 1));
         world.StartPrograms();
-        for (int scene = 0, scenes = Chance.Of(0, 2, 3, 3, 4) / world.Setup.Brevity; scene < scenes; scene++)
+        for (int scene = 0, scenes = Chance.Of(0, 3, 4, 4, 5, 5) / world.Setup.Brevity; scene < scenes; scene++)
         {
             await UntilWellAsync();
             await Chance.Of(Scenes(isFirst: scene == 0))();
@@ -58,7 +58,7 @@ internal sealed partial class Plot(World world, Faults faults)
     private static Fault[] Mix(Setup setup) =>
     [
         Chance.Of(Fault.CutOff, Fault.DaemonStallsCutOff, Fault.DaemonStops, Fault.Kill, Fault.Suspend),
-        Chance.Of(Fault.CallIsCancelled, Chance.Of(Enum.GetValues<Fault>())),
+        Chance.Of(Fault.CallIsCancelled, Fault.SuspendBeforeTask, Chance.Of(Enum.GetValues<Fault>())),
         .. setup.Reloaded == setup.Configuration.Timing ? [] : new[] { Fault.Reload, Fault.DaemonStops },
         .. setup.PacemakerStart is null ? []
             : new[] { Chance.Of(Fault.ResourceMoved, Fault.PacemakerRestarts, Fault.KeyIsUnreadable) },

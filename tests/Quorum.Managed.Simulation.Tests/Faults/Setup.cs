@@ -19,17 +19,17 @@ internal sealed class Setup
         Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
             ? timing.Times(Chance.Of(0.8, 0.8, 1.25))
             : timing;
-        (Timing shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
-        LeastLeaseLeft = shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
+        (Shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
+        LeastLeaseLeft = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
 
         ShortestPairInterval =
-            new TimeSpan(Math.Min(shortest.Retransmit.Ticks * 3 / 2, shortest.Consensus.Ticks / 3));
+            new TimeSpan(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
 
         HasElection = !Configuration.IsOld && !Chance.OneIn(3);
         Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
             [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
             [QuorumAssurance.Leased, QuorumAssurance.Live, QuorumAssurance.Live, QuorumAssurance.None]);
-        if (HasElection && Configuration.AllowsLeases && (nodes == 2 ? !Chance.OneIn(4) : Chance.OneIn(5)))
+        if (HasElection && Configuration.AllowsLeases && (nodes == 2 ? !Chance.OneIn(3) : Chance.OneIn(4)))
         {
             PacemakerStart = nodes > 2 && Chance.OneIn(3) ? Chance.Seconds(5, 25) : TimeSpan.Zero;
         }
@@ -40,7 +40,8 @@ internal sealed class Setup
         HasExec = lack == Lack.None && Chance.OneIn(6);
         Assurances = HasExec && HasElection ? [] : Assurances;
         HasHosts = !HasExec && Chance.OneIn(5);
-        HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(8);
+        HasSettleTimes = !HasExec && !HasHosts && Chance.OneIn(4);
+        HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(6);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
     }
 
@@ -51,8 +52,10 @@ internal sealed class Setup
 
     public Configuration Configuration { get; }
 
-    // The timeouts that a reload brings, and the longer of the two.
+    // The timeouts that a reload brings, and the shorter and the longer of the two.
     public Timing Reloaded { get; }
+
+    public Timing Shortest { get; }
 
     public Timing Longest { get; }
 
@@ -78,6 +81,9 @@ internal sealed class Setup
     public bool HasExec { get; }
 
     public bool HasTwoElections { get; }
+
+    // Whether Live monitors have a RecoverySettleTime.
+    public bool HasSettleTimes { get; }
 
     // The lease allows for clocks whose rates differ by less than LeaseMargin / consensus.
     public double MostDrift => Math.Min(0.004, 0.45 * DefaultMonitor.LeaseMargin / Longest.Consensus);

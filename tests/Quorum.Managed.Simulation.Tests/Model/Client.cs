@@ -38,10 +38,21 @@ internal sealed class Client(UserProcess process, string name)
 
     public Moment YesSince { get; set; }
 
+    // When it last said that corosync has not answered in time.
+    public Moment? StaleAt { get; set; }
+
     // Its last connection that gets notifications of quorum.
     public QuorumSession? Tracker { get; set; }
 
     public int Trackers { get; set; }
+
+    public bool HasHadMonitor { get; set; }
+
+    // Whether it has ever joined the group of Pacemaker's leader.
+    public bool HasBeenPresent { get; set; }
+
+    // What its monitor has read to judge corosync's yes.
+    public Readings Readings { get; } = new();
 
     // The daemon's ring when that connection was made, and whether its services were still synchronising.
     public (Ring Ring, bool IsChanging)? FirstRing { get; set; }
@@ -76,6 +87,9 @@ internal sealed class Client(UserProcess process, string name)
 
     // When it first connected.
     public Moment? FirstConnectedAt { get; set; }
+
+    // The last ring of which it was told that nodes have left.
+    public ulong RingOfLoss { get; set; }
 
     // The newest node list, and when it was sent.
     public (Ring Ring, Moment At)? Listed { get; set; }

@@ -59,8 +59,8 @@ internal sealed class Node(Cluster cluster, int id)
 
     public bool IsOn { get; set; } = true;
 
-    // Whether one of its daemons has ever stalled, had a trouble, or synchronised for long.
-    public bool HasFaltered { get; set; }
+    // The end of the last stall, trouble or long synchronisation of its daemons.
+    public Moment FalteredUntil { get; private set; }
 
     // Those of its corosync.conf, which a reload changes.
     public Timing Timing { get; set; } = cluster.Configuration.Timing;
@@ -70,6 +70,8 @@ internal sealed class Node(Cluster cluster, int id)
 
     // The last ring that it has entered whose members had the majority.
     public Ring? LastExclusiveRing { get; set; }
+
+    public void Falter(TimeSpan time) => FalteredUntil = Moment.Later(FalteredUntil, Scheduler.Now + time);
 
     public void StartDaemon() => Daemon ??= IsOn ? new Daemon(this) : null;
 
@@ -84,6 +86,7 @@ internal enum Occasion
     MonitorConnects,
     MessageSent,
     JoinAsked,
+    KeyIsMissed,
     WorkBegins,
     WorkIsTold,
     WorkEnds,

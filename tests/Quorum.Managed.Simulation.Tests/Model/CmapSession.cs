@@ -68,7 +68,21 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
     {
         if (_map == CmapMap.Statistics)
         {
+            if (key is "stats.schedmiss.0.timestamp")
+            {
+                Client.Readings.NoteRecord();
+            }
+            else if (key is "stats.srp.orf_token_rx")
+            {
+                Client.Readings.NoteTokens(Daemon.Totem.Counters.Tokens);
+            }
+
             return Daemon.Statistic(key);
+        }
+
+        if (string.Equals(key, Pacemaker.Key, StringComparison.Ordinal) && !Daemon.Keys.ContainsKey(key))
+        {
+            Daemon.Node.Cluster.Note(Occasion.KeyIsMissed, Daemon.Node);
         }
 
         return Daemon.Keys.TryGetValue(key, out CmapValue value) ? value : default(CmapValue?);

@@ -95,6 +95,12 @@ internal sealed record Configuration(
             keys[$"nodelist.node.{id.Value - 1}.name"] = CmapValue.Of(NameOf((int)id.Value));
         }
 
+        if (Nodes == 5)
+        {
+            // Some tools write the default.
+            keys["quorum.two_node"] = CmapValue.Of(0u);
+        }
+
         Add(VoteOption.TwoNode, "quorum.two_node", CmapValue.Of(1u));
         Add(VoteOption.TieBreaker, "quorum.auto_tie_breaker", CmapValue.Of(1u));
         Add(VoteOption.UnequalVotes, "nodelist.node.0.quorum_votes", CmapValue.Of(2u));

@@ -29,6 +29,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     // Whether the client has found no Pacemaker here since its last claim.
     public bool MayClaim { get; set; }
 
+    public bool HasClaimed { get; set; }
+
     public Moment JoinAskedAt { get; private set; }
 
     // How many messages the client has sent since it last read one, or a ring, and when it sent the last one.
@@ -111,7 +113,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             }
 
             (GroupMember sender, Moment now) = (_self!.Value, Scheduler.Now);
-            
+
             Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, word, now), word is not null || IsOfLease);
             if (word == ElectionWord.Lead)
             {

@@ -105,6 +105,8 @@ internal sealed class Daemon
 
     public Moment KeySetAt { get; private set; }
 
+    public Moment RenamedAt { get; private set; }
+
     public TimeSpan UntilNextAge => Moment.Later(_ageWrittenAt + AgeInterval, Scheduler.Now) - Scheduler.Now;
 
     // The ring that this daemon was in when it woke from a stall in which the others had excluded it, and since when.
@@ -169,6 +171,11 @@ internal sealed class Daemon
     public void Kill()
     {
         (_hasEnded, Node.Daemon) = (true, null);
+        if (IsSynchronising)
+        {
+            Node.Falter(default);
+        }
+
         Array.ForEach([.. Sessions], static session => session.End());
     }
 
@@ -187,7 +194,8 @@ internal sealed class Daemon
     // isSuspended: the whole machine sleeps, so that the daemon's clock stands still too.
     public void Stall(TimeSpan time, bool isSuspended = false)
     {
-        (_isStalled, _isSuspended, Node.HasFaltered) = (true, isSuspended, true);
+        (_isStalled, _isSuspended) = (true, isSuspended);
+        Node.Falter(time);
         Scheduler.After(time, () => Wake(time));
     }
 
@@ -206,6 +214,7 @@ internal sealed class Daemon
     {
         if (Keys.ContainsKey(FirstName))
         {
+            RenamedAt = Scheduler.Now;
             SetKey(FirstName, Node.Cluster.FirstName);
         }
     }
@@ -259,7 +268,11 @@ internal sealed class Daemon
     private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate)
     {
         IsListening |= Votes.Ring is null;
-        Node.HasFaltered |= Scheduler.Now - _synchronisesSince > TimeSpan.FromSeconds(0.4);
+        if (Scheduler.Now - _synchronisesSince > TimeSpan.FromSeconds(0.4))
+        {
+            Node.Falter(default);
+        }
+
         (IsSynchronising, ServesSince) = (false, Scheduler.Now);
         Node.Cluster.Disturb();
         Groups.Synchronise(processes);

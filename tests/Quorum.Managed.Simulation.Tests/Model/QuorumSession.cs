@@ -11,6 +11,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     private bool _isV0;
     private Moment? _firstAnswerAt;
     private Moment _clockSetBefore;
+    private Moment _sentAt;
 
     // The rings of the last node list and of the last quorum notification that the client has read.
     private ulong _readList;
@@ -22,8 +23,10 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 
     public Moment TrackedAt { get; private set; }
 
-    // Whether its monitor has published an answer that it got here.
-    public bool HasConfirmed { get; set; }
+    // When its monitor first published a yes that it got here.
+    public Moment? ConfirmedAt { get; set; }
+
+    public bool HasConfirmed => ConfirmedAt is not null;
 
     public void TellNodes(NodeSet joined, NodeSet left)
     {
@@ -31,6 +34,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (_tracks && !_isV0)
         {
             Client.Listed = (ring, Scheduler.Now);
+            Client.RingOfLoss = left.Count > 0 ? ring.Sequence : Client.RingOfLoss;
             Tell(
                 to => new NodeListChangedEvent(ring.Id, ring.Members.Ids, joined.Ids, left.Ids).WriteTo(to),
                 () => _readList = ring.Sequence);
@@ -71,6 +75,8 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         {
             Client.HasHeardNo |= !Daemon.Votes.IsQuorate;
             NoteAnswer();
+            Moment askedAt = _sentAt;
+            WhenAnswerIsTaken(() => Client.Readings.NoteAnswer(askedAt));
             return new GetQuorateResponse(CorosyncError.Ok, Daemon.Votes.IsQuorate).WriteTo(answer);
         }
 
@@ -107,6 +113,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     protected override void OnSent(int id)
     {
         Scheduler.IsLeaseStep |= Client.IsElection;
+        _sentAt = Scheduler.Now;
         _question = _wasConsistent || _readList == _readQuorum ? (Scheduler.Now, _readQuorum) : null;
     }
 

@@ -21,6 +21,8 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     private byte[] _answer = new byte[512];
     private int _answerLength = NoAnswer;
     private Action? _answerTaken;
+    private Moment _askedAt;
+    private TimeSpan _longestWait;
     private bool _isClosed;
     private bool _isLeaseWaiting;
     private SafeHandle? _handle;
@@ -45,6 +47,9 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     public Moment? EndedAt { get; private set; }
 
     public bool HasEnded => EndedAt is not null;
+
+    // Whether the client has ended it, and not the daemon.
+    public bool WasGivenUp { get; private set; }
 
     // Null until a request shows it.
     public Purpose? Purpose { get; private set; }
@@ -133,6 +138,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         }
 
         client.Requests[(int)service]++;
+        _askedAt = Scheduler.Now;
         bool isSlow = Has(Symptom.IsSlow);
         bool isAtOnce = IsServed && !isSlow && !(Scheduler.IsBusy && Chance.OneIn(200));
         for (int start = 0, size; start < requests.Length; start += size)
@@ -228,6 +234,11 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     public override void Close()
     {
+        if (_requests.Count > 0 && !HasEnded && !_isClosed)
+        {
+            Checker.GivesUp(this, _askedAt - _longestWait);
+        }
+
         _isClosed = true;
         client.Process.Sessions.Remove(this);
         Abandon();
@@ -262,6 +273,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         {
             EndedAt = Scheduler.Now;
             daemon.Sessions.Remove(this);
+            WasGivenUp = _isAbandoned;
             if (Purpose is { } purpose && !_isAbandoned)
             {
                 client.Process.Broken[purpose] = this;
@@ -320,6 +332,8 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     private void Take(ReadOnlySpan<byte> request)
     {
+        // The next request may have waited for this one.
+        _longestWait = Scheduler.Now - _askedAt > _longestWait ? Scheduler.Now - _askedAt : _longestWait;
         _answerLength = Answer(RequestHeader.Read(request).Id, request, Scratch);
         _answer = _answerLength > _answer.Length ? new byte[_answerLength] : _answer;
         Scratch.AsSpan(0, Math.Max(0, _answerLength)).CopyTo(_answer);

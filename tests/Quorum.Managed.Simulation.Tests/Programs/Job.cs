@@ -101,6 +101,8 @@ internal sealed class Job
     // Ends its present call, in a program without a host.
     public CancellationTokenSource? Call { get; set; }
 
+    public Moment CallEndedAt { get; set; }
+
     // Since when that call has been cancelled, or its monitor or election disposed.
     public Moment? CancelledAt { get; set; }
 

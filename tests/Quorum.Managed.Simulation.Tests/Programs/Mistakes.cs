@@ -21,7 +21,8 @@ internal static class Mistakes
             new() { Connection = null! },
             new() { Connection = new() { ConnectTimeout = -Day } },
         ];
-        Array.ForEach(wrong, static options => Refused<ArgumentException>(() => new LeaderElection("a", options).Dispose()));
+        Array.ForEach(
+            wrong, static options => Refused<ArgumentException>(() => new LeaderElection("a", options).Dispose()));
         await RefusedAsync<ArgumentException>(LeaderElection.GetLeadersAsync(wrong[^1].Connection));
 
         // These are just within the limits.
@@ -85,6 +86,7 @@ internal static class Mistakes
         Checker.Require(mistake.IsCompleted, $"{Scheduler.Current} makes a mistake, and its call goes on");
         await mistake.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Checker.Require(
-            mistake.Exception?.InnerException is T, $"{Scheduler.Current} makes a mistake, and gets no {typeof(T).Name}");
+            mistake.Exception?.InnerException is T,
+            $"{Scheduler.Current} makes a mistake, and gets no {typeof(T).Name}");
     }
 }

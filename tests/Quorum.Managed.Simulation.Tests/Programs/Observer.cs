@@ -11,6 +11,7 @@ internal sealed class Observer(UserProcess process)
         {
             await Job.PauseAsync(Chance.Seconds(0, 5), stop);
             Moment asked = Scheduler.Now;
+            process.ListingSince = asked;
             try
             {
                 checker.Listed(process, asked, await LeaderElection.GetLeadersAsync(options, stop));
@@ -19,6 +20,8 @@ internal sealed class Observer(UserProcess process)
             {
                 checker.QuestionFailed(process, asked, e);
             }
+
+            process.ListingSince = null;
         }
     }
 }

@@ -14,6 +14,8 @@ internal sealed class PlainProcess : UserProcess
     public PlainProcess(World world, Node node, int number)
         : base(world, node, number) => HasQuestions = Chance.OneIn(10);
 
+    private bool IsStopping => StoppingSince is not null;
+
     // The program cancels a call, and makes a new one. Returns whether one was under way.
     public bool TryCancelCall()
     {
@@ -159,9 +161,9 @@ internal sealed class PlainProcess : UserProcess
 
             Task<bool> call = CallOnceAsync(job, cancel.Token);
             await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            (job.Call, wasCancelled) = (null, call.IsCanceled);
+            (job.Call, job.CallEndedAt, wasCancelled) = (null, Scheduler.Now, call.IsCanceled);
             Exception? error = call.Exception?.InnerException;
-            Checker.CheckEnd(job, call, cancel.IsCancellationRequested, isDisposed: _onlyDisposes && StoppingSince is not null);
+            Checker.CheckEnd(job, call, cancel.IsCancellationRequested, isDisposed: _onlyDisposes && IsStopping);
             error = error is ObjectDisposedException ? null : error;
             World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && call.Result, error);
             if (error is not (null or WorkException))
@@ -170,7 +172,7 @@ internal sealed class PlainProcess : UserProcess
                 Stop();
             }
 
-            await Job.PauseAsync(Chance.Seconds(0, Chance.Of(0, 1.5)), _stop.Token);
+            await Job.PauseAsync(Chance.Seconds(0, Chance.Of(0, 1.8)), _stop.Token);
         }
     }
 }

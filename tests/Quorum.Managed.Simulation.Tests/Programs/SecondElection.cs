@@ -14,7 +14,7 @@ internal sealed class SecondElection(UserProcess process)
                 using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, stop);
 
                 // This grace fits no term.
-                RunWhileLeaderOptions? tooLong = Chance.OneIn(5) ? new() { Grace = TimeSpan.FromSeconds(2) } : null;
+                RunWhileLeaderOptions? tooLong = Chance.OneIn(3) ? new() { Grace = TimeSpan.FromSeconds(2) } : null;
                 Moment asked = Scheduler.Now;
                 Task call = election.RunWhileLeaderAsync(WorkAsync, tooLong, end.Token);
                 await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

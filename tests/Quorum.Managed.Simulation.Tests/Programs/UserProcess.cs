@@ -40,7 +40,7 @@ internal abstract class UserProcess : SimulatedProcess
             IncludeNames = hasRareOptions && Chance.OneIn(2),
             UnobservedError = error => Checker.Unobserved(this, error),
         };
-        if (hasRareOptions && MonitorOptions?.Assurance == QuorumAssurance.Live && Chance.OneIn(2)
+        if (setup.HasSettleTimes && MonitorOptions?.Assurance == QuorumAssurance.Live
             && MonitorOptions.MaxStaleness < setup.Configuration.Timing.Token * 1.6)
         {
             // A shorter one would allow an outdated yes, as would a MaxStaleness of twice the token timeout.
@@ -58,6 +58,8 @@ internal abstract class UserProcess : SimulatedProcess
     }
 
     public World World { get; }
+
+    public Moment StartedAt { get; } = Scheduler.Now;
 
     public Node Node { get; }
 
@@ -119,6 +121,9 @@ internal abstract class UserProcess : SimulatedProcess
     // Since when requests of Questions have been open.
     public Moment? AskingSince { get; set; }
 
+    // The same for a call of GetLeadersAsync.
+    public Moment? ListingSince { get; set; }
+
     // When one of its monitors last connected to quorum, or joined the group of its lease.
     public Moment ConnectedAt { get; set; }
 
@@ -127,6 +132,9 @@ internal abstract class UserProcess : SimulatedProcess
 
     // The last error of its election. The checker cannot read Error, because that has effects.
     public Exception? Error { get; private set; }
+
+    // What a program that reads the state has last got from Error, which also has the errors of the board.
+    public Exception? ReadError { get; set; }
 
     // What WatchAsync has given last; null if it does not watch.
     public QuorumSnapshot? Watched { get; set; }
@@ -267,7 +275,9 @@ internal abstract class UserProcess : SimulatedProcess
     {
         Stint?[] running = [.. Jobs.Where(static job => job.Leads).Select(static job => job.Running)];
         bool isByWork = PeriodWork.Current is not null;
-        await election.ResignAsync();
+        Task resigning = election.ResignAsync();
+        Checker.Require(!isByWork || resigning.IsCompleted, $"the work of {this} resigns, and waits for its own end");
+        await resigning;
         Checker.Resigned(this, isByWork, running);
     }
 

@@ -9,6 +9,8 @@ internal sealed class Worker : IDisposable
 {
     public const string Argument = "--worker";
 
+    private const int LooksAtBlockedStep = 5;
+
     // A seed takes a fraction of a second of processor time. One that takes this much loops without reading a clock.
     private static readonly TimeSpan LongestSeed = TimeSpan.FromSeconds(20);
 
@@ -31,11 +33,14 @@ internal sealed class Worker : IDisposable
     {
         using IDisposable metrics = Metrics.Listen();
         TimeSpan began = default;
+        System.Threading.Thread runner = System.Threading.Thread.CurrentThread;
         new System.Threading.Thread(() =>
         {
-            while (Environment.CpuUsage.TotalTime - began < LongestSeed)
+            // A step that blocks takes no processor time. Reading the next line does not count as blocking.
+            for (int blocked = 0; Environment.CpuUsage.TotalTime - began < LongestSeed && blocked < LooksAtBlockedStep;)
             {
                 System.Threading.Thread.CurrentThread.Join(TimeSpan.FromSeconds(1));
+                blocked = runner.ThreadState.HasFlag(System.Threading.ThreadState.WaitSleepJoin) ? blocked + 1 : 0;
             }
 
             Environment.Exit(1);

@@ -107,10 +107,14 @@ internal sealed class World
     // A write with this fencing token. Returns whether the store takes it.
     public bool Store(ulong token) => token == (HighestStoredToken = Math.Max(HighestStoredToken, token));
 
-    // One program on each node, and sometimes a second one on the same node.
+    // One program on each node, and sometimes a second one. Two processes race for the key of Pacemaker.
     public void StartPrograms()
     {
-        Node[] nodes = Chance.OneIn(4) ? [.. Cluster.Nodes, Chance.Of(Cluster.Nodes)] : Cluster.Nodes;
+        Node[] nodes =
+            Setup.PacemakerStart is not null && Cluster.Nodes.Length <= 3 && Chance.OneIn(3)
+                ? [.. Cluster.Nodes, .. Cluster.Nodes]
+            : Chance.OneIn(4) ? [.. Cluster.Nodes, Chance.Of(Cluster.Nodes)]
+            : Cluster.Nodes;
         Array.ForEach(nodes, node => StartLater(node, Chance.Seconds(0, 0.3)));
     }
 

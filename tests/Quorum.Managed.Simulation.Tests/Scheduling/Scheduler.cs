@@ -144,6 +144,11 @@ internal static class Scheduler
     {
         while (Runtime.TakeFromPool() is { } work)
         {
+            if (work is Task<Task>)
+            {
+                Current?.NoteNewTask();
+            }
+
             TimeSpan delay = IsBusy && Chance.OneIn(50) ? Chance.Milliseconds(0, 5) : Chance.Milliseconds(0, 0.1);
             Add(delay, new Step(Current, work, Runner.Pool));
         }

@@ -12,6 +12,7 @@ internal class SimulatedProcess(int number, Machine machine)
     private Moment _leaseGoesOnUntil;
     private (TimeSpan Time, bool SparesLease, Action? Then)? _wantedPause;
     private (TimeSpan Time, Action Then)? _pauseInCall;
+    private (TimeSpan Time, Action Then)? _pauseBeforeTask;
 
     // Called when the last pause or starvation first holds up a step.
     private Action? _struck;
@@ -48,7 +49,12 @@ internal class SimulatedProcess(int number, Machine machine)
     // The same for its thread pool.
     public Moment WellSince => Moment.Later(_pausedUntil, _starvedUntil);
 
-    public bool HasNewThreads => _threads.Exists(static thread => thread.Work is not null);
+    // Until then it can start no thread for a loss, and the library uses the pool for that.
+    public Moment LacksThreadsUntil { get; set; }
+
+    public bool HasNewThreads =>
+        _threads.Exists(static thread => thread.Work is not null)
+            || (LacksThreadsUntil.Ticks > 0 && Scheduler.Now < LacksThreadsUntil + TimeSpan.FromSeconds(0.1));
 
     public void Post(Action action, Runner runner = Runner.Pool, TimeSpan delay = default) =>
         Scheduler.Add(delay, new Step(this, action, runner));
@@ -98,7 +104,20 @@ internal class SimulatedProcess(int number, Machine machine)
         }
     }
 
-    public void ForgetWantedPause() => (_wantedPause, _pauseInCall) = (null, null);
+    // When it has next given an asynchronous method to Task.Run, as the library does with work.
+    public void PauseBeforeTask(TimeSpan time, Action then) => _pauseBeforeTask = (time, then);
+
+    public void NoteNewTask()
+    {
+        if (_pauseBeforeTask is var (time, then) && Interrupted == 0 && Locks.Count == 0)
+        {
+            Story.Tell($"{this} stands still before a task");
+            _pauseBeforeTask = null;
+            Pause(time, then);
+        }
+    }
+
+    public void ForgetWantedPause() => (_wantedPause, _pauseInCall, _pauseBeforeTask) = (null, null, null);
 
     public void Starve(TimeSpan time, Action struck)
     {

@@ -84,7 +84,15 @@ internal sealed class Thread(Action run)
 
     public static void Sleep(int milliseconds) => Sleep(TimeSpan.FromMilliseconds(milliseconds));
 
-    public void UnsafeStart() => Scheduler.Current!.StartThread(run);
+    public void UnsafeStart()
+    {
+        if (Name is "quorum lost" && Scheduler.Now < Scheduler.Current!.LacksThreadsUntil)
+        {
+            throw new InsufficientMemoryException();
+        }
+
+        Scheduler.Current!.StartThread(run);
+    }
 }
 
 internal readonly struct SpinWait
