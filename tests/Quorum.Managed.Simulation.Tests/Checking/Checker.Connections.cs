@@ -57,7 +57,8 @@ internal sealed partial class Checker
         Require(
             session is not CmapSession { Purpose: null } || client != process.MonitorClient || !client.IsConnected
                 || process.StoppingSince is not null || session.MadeAt < client.Tracker!.TrackedAt
-                || Now - askedAt > process.MonitorOptions!.MaxStaleness / 7 || process.WellSince > askedAt - Slack,
+                || session.MadeAt > askedAt - Slack || Now - askedAt > process.MonitorOptions!.MaxStaleness / 7
+                || process.WellSince > askedAt - Slack,
             $"{process} gives up a reading of cmap after {Now - askedAt}");
     }
 

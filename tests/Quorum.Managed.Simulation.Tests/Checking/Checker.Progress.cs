@@ -20,6 +20,9 @@ internal sealed partial class Checker
     // A service that has failed is asked again after up to 5 s.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5.5);
 
+    // A message that a new ring has overtaken does not renew a term, and the next one is sent a second later.
+    private static readonly TimeSpan NextHeartbeat = TimeSpan.FromSeconds(1.3);
+
     private Moment _changedAt;
     private (Node Leaving, Moment Until)? _noPause;
     private (Moment ConnectedBy, Moment Until)? _noWait;
@@ -98,6 +101,7 @@ internal sealed partial class Checker
     private bool IsCalm(Client client)
     {
         TimeSpan renewal = (world.Setup.Longest.Retransmit * 1.5) + TimeSpan.FromSeconds(0.6);
+        renewal = client.IsElection && renewal < NextHeartbeat ? NextHeartbeat : renewal;
         return Now - QuietSince(client) > renewal
             && Now - client.Process.Node.Daemon!.TroubledUntil > LongestPause
             && (client.Published is null || Now - client.Steady?.Since > renewal);

@@ -22,6 +22,7 @@ internal static class Probes
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
             client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
             client.Readings.TimingAt = Scheduler.Now;
+            client.Readings.KnowsTiming |= read.Timing is not null;
             Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)
             {

@@ -140,7 +140,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             // overlooks the stall if that is older than corosync's timeouts, or if the wall clock was set between the
             // stall and the connecting. If it first connects after a suspension, any totem token convinces it. Every
             // monitor is misled by a clock that is set during the stall and again after it. With a RecoverySettleTime,
-            // or a daemon that keeps no record, only the time counts.
+            // or a daemon that keeps no record, only the time counts. That is 30 s if cmap has never given the timeouts.
             Node node = Daemon.Node;
             TimeSpan? time = Client.Published?.Options.RecoverySettleTime
                 ?? (node.Cluster.Configuration.IsOld ? node.Timing.Exclusion + TimeSpan.FromSeconds(1) : null);
@@ -148,6 +148,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
                 && (isRecorded || !(Client.FirstConnectedAt > wokeAt && Daemon.Totem.CountedTokenAt > wokeAt))
                 && (time is not { } settle
                     || (Client.FirstConnectedAt <= wokeAt && question.At - wokeAt < settle * 0.8))
+                && (Client.Readings.KnowsTiming || question.At - wokeAt < TimeSpan.FromSeconds(29))
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
                 && (Daemon.WasClockSetInStall ? node.Machine.WallClockSetAt : _clockSetBefore) <= wokeAt;
             Client.CurrentYesAskedAt = isOutdated ? Client.CurrentYesAskedAt : question.At;
