@@ -15,6 +15,9 @@ internal sealed partial class Checker
     private (UserProcess Process, ulong Token, LeaderSource Source)? _lastTerm;
     private Moment _lastTermBeganAt;
 
+    // Later than that if Pacemaker has given the same token again.
+    private Moment _leaderBeganAt;
+
     // Who was last promised time in the second election, and until when.
     private (UserProcess Process, Moment Until)? _secondTerm;
 
@@ -54,7 +57,7 @@ internal sealed partial class Checker
     // The answer of GetLeadersAsync.
     public void Listed(UserProcess process, Moment asked, IReadOnlyDictionary<string, LeaderInfo?> leaders)
     {
-        if (IsCalmSince(process, asked) && IsWell && Moment.Later(_changedAt, _lastTermBeganAt) < asked - Slack
+        if (IsCalmSince(process, asked) && IsWell && Moment.Later(_changedAt, _leaderBeganAt) < asked - Slack
             && Leader is { } leader && process.Node.Daemon!.Totem.Ring == leader.Node.Daemon?.Totem.Ring
             && process.Node.Daemon.Totem.Ring.WholeAt > asked - Slack)
         {
@@ -206,6 +209,7 @@ internal sealed partial class Checker
     private void CheckToken(UserProcess process, ulong token, ulong floor, LeaderSource source)
     {
         Client client = process.ElectionClient;
+        _leaderBeganAt = Now;
         if (_lastTerm == (process, token, source))
         {
             return;

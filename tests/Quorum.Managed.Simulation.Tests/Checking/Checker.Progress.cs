@@ -208,7 +208,7 @@ internal sealed partial class Checker
         Moment failed = Moment.Later(follows ? ServedSince(process) : null, daemon.TroubledUntil);
         failed = Moment.Later(Leader?.Node.Daemon?.TroubledUntil, failed);
         Moment pausesEnd = Moment.Later(daemon.StartedAt, failed) + LongestPause;
-        Moment yes = Moment.Later(process.MonitorClient.Steady?.Since, _lastTermBeganAt);
+        Moment yes = Moment.Later(process.MonitorClient.Steady?.Since, _leaderBeganAt);
         Moment quiet = Moment.Later(quietSince, QuietSince(process.MonitorClient));
 
         // A Pacemaker that was missing is looked for again after some seconds.

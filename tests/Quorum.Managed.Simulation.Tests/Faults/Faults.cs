@@ -290,6 +290,7 @@ internal sealed class Faults(World world)
             case Fault.ClockIsSet when node.IsOn:
                 TimeSpan by = time.Duration() >= Hour ? time : Chance.Seconds(-1, 1) * Chance.Of(10, 3600, 1_000_000);
                 node.Machine.MoveWallClock(by);
+                Array.ForEach(processes, static process => process.MonitorClient.NoteClockSet());
                 Cluster.AreTokensOfClock = false;
                 return $"the wall clock of {node} is moved by {Story.Of(by)}";
             default:

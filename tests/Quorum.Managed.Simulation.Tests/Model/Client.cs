@@ -134,6 +134,15 @@ internal sealed class Client(UserProcess process, string name)
         }
     }
 
+    // The clock can be set for the second time between an answer and the reading of the record: QuorumSession.
+    public void NoteClockSet()
+    {
+        if (Tracker?.Daemon is { WasClockSetInStall: true, Outdated: var (ring, _, _) } && Yes?.Ring == ring.Sequence)
+        {
+            CurrentYesAskedAt = Yes.Value.AskedAt;
+        }
+    }
+
     public void NoteCandidates(bool areAny) =>
         (CandidatesGoneAt, _sawCandidates) = (_sawCandidates ? Scheduler.Now : CandidatesGoneAt, areAny);
 
