@@ -74,7 +74,8 @@ internal sealed partial class Checker
     // A candidate whose term has lapsed keeps its lease for a second more. The end of the process gives up that join.
     public static void Disposed(UserProcess process) => Require(
         !process.Sessions.Exists(session => session is CpgSession { IsJoining: true } joining
-                && !(joining.IsOfLease && process.Election is not null) && Now - joining.MadeAt < DisposeTimeout - Slack)
+                && !(joining.IsOfLease && process.Election is not null)
+                && Now - joining.MadeAt < DisposeTimeout - Slack)
             || Now - process.StoppingSince > DisposeTimeout - Slack
             || process.Jobs.Exists(static job => job.Last is { IsOverdue: true } or { EndedAt: null }),
         $"{process} has disposed its election while a join waits");

@@ -140,7 +140,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             // overlooks the stall if that is older than corosync's timeouts, or if the wall clock was set between the
             // stall and the connecting. If it first connects after a suspension, any totem token convinces it. Every
             // monitor is misled by a clock that is set during the stall and again after it. With a RecoverySettleTime,
-            // or a daemon that keeps no record, only the time counts. That is 30 s if cmap has never given the timeouts.
+            // or a daemon that keeps no record, only the time counts. That is 30 s without the timeouts.
             Node node = Daemon.Node;
             TimeSpan? time = Client.Published?.Options.RecoverySettleTime
                 ?? (node.Cluster.Configuration.IsOld ? node.Timing.Exclusion + TimeSpan.FromSeconds(1) : null);

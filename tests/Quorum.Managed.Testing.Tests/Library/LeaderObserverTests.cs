@@ -44,6 +44,17 @@ public sealed class LeaderObserverTests
     }
 
     [Test]
+    public async Task An_observer_that_loses_its_corosync_names_no_leader()
+    {
+        await using LeaderElection observer = new(_name, OptionsFor(2, LeaderSource.Pacemaker));
+        _nodes[2].SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=7 since=1"));
+        observer.Start();
+        await Wait.UntilAsync(() => observer.Leader is not null, "the leader");
+        _nodes.Cluster.Kill(2);
+        await Wait.UntilAsync(() => observer.Leader is null, "the end of what it knew");
+    }
+
+    [Test]
     public async Task An_election_can_be_disposed_in_a_handler()
     {
         LeaderElection observer = new(_name, OptionsFor(2, LeaderSource.Election));

@@ -118,6 +118,12 @@ public sealed class ElectionMemoryTests
         Assert.That(clock.Read(Now), Is.EqualTo(Today.ToUnixTimeMilliseconds()));
     }
 
+    [TestCase(long.MaxValue - 1, 1)]
+    [TestCase(1, long.MaxValue - 1)]
+    public void One_number_at_the_end_of_all_tokens_voids_both(long atStart, long highestToken) => Assert.That(
+        ElectionClock.Continue(atStart, highestToken, Today, Now).Read(Now),
+        Is.EqualTo(Today.ToUnixTimeMilliseconds()));
+
     // A clock was set wrong once, or a store had seen the ticks of .NET: 0.3.0 went on from there.
     [TestCase(4_000_000_000_000)]
     [TestCase(639_336_075_808_377_575)]

@@ -258,6 +258,19 @@ public sealed class GapJudgeTests
         Assert.That(judge.Doubt, Does.Contain("stalled"));
     }
 
+    // The monitor had a yes, lost its connection, and connects again just after a stall.
+    [Test]
+    public void Stall_just_before_a_later_connection_counts()
+    {
+        GapJudge judge = Connect(new());
+        Answer(judge);
+        StallRecord stall = new(_time.GetUtcNow().AddSeconds(9), TimeSpan.FromSeconds(9));
+        _time.Advance(TimeSpan.FromSeconds(10));
+        judge.Connected(Request());
+        judge.Answered(true, null, new StallReading(stall, false, _time.Now()), null);
+        Assert.That(judge.Doubt, Does.Contain("stalled"));
+    }
+
     private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
 
     private GapJudge Connect(QuorumMonitorOptions options)
