@@ -86,12 +86,12 @@ public class RequestTurnTests(IpcConnectionType transport) : RequestFixture(tran
     public async Task A_caller_that_awaits_is_not_starved_by_callers_that_block()
     {
         using CancellationTokenSource stop = new();
-        bool last = false;
+        byte[] last = RawPeer.Request(1);
         Task answering = OwnThread.Run(() =>
         {
-            while (!Volatile.Read(ref last))
+            for (bool isLast = false; !isLast;)
             {
-                _ = Peer.ReadRequest();
+                isLast = Peer.ReadRequest().SequenceEqual(last);
                 Peer.Respond(RawPeer.QuorateResponse(true));
             }
         });
@@ -113,8 +113,7 @@ public class RequestTurnTests(IpcConnectionType transport) : RequestFixture(tran
 
         await stop.CancelAsync();
         Assert.That(await Wait.ForAsync(Task.WhenAll(busy)), Has.All.Positive);
-        Volatile.Write(ref last, true);
-        _ = Connection.RequestAsync(Ask, new byte[64], Long).AsTask();
+        _ = await Wait.ForAsync(Connection.RequestAsync(last, new byte[64], Long).AsTask());
         await Wait.ForAsync(answering);
     }
 

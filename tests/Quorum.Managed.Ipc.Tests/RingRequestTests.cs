@@ -70,12 +70,13 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
         using (connection)
         using (peer)
         {
+            Task request = Task.CompletedTask;
             Task asking = OwnThread.Run(() =>
             {
                 Thread.CurrentThread.Interrupt();
                 try
                 {
-                    _ = connection.RequestAsync(Ask, new byte[64], Long).AsTask();
+                    request = connection.RequestAsync(Ask, new byte[64], Long).AsTask();
                 }
                 catch (ThreadInterruptedException)
                 {
@@ -86,6 +87,7 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
             _ = peer.ReadRequest();
             peer.Respond(RawPeer.QuorateResponse(true));
             await Wait.UntilAsync(() => peer.ResponseRing.SemaphoreValue == 0, "somebody taking the response");
+            await Wait.ForAsync(request);
         }
     }
 }

@@ -22,7 +22,10 @@ public sealed class ElectionConnectorTests
         {
             Task<int> connecting = connector.ConnectAsync(_ => attempt < 8 ? throw away : Task.FromResult(1), default);
             Assert.That(time.IsArmed(attempt < 5 ? longest / 5 : longest, attempt < 3 ? longest / 2 : longest));
-            time.Advance(longest);
+
+            // The next pause counts from the end of the attempt, so the clock must stand still before that begins.
+            time.Jump(longest);
+            time.Advance(TimeSpan.Zero);
             await Wait.ForAsync(Task.WhenAny(connecting));
             Assert.That(connecting.Exception?.InnerException, attempt < 8 ? Is.SameAs(away) : Is.Null);
         }
