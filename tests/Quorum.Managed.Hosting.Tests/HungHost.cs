@@ -39,6 +39,12 @@ internal static class HungHost
     // As in many templates, the number replaces Environment.ExitCode.
     public static async Task<int> Main(string[] args)
     {
+        if (args is [DelayedExitTests.Argument, var state])
+        {
+            DelayedExitTests.Join(state);
+            return 0;
+        }
+
         await RunAsync(args);
         return 0;
     }

@@ -77,6 +77,16 @@ public sealed class SuspendableTimeProvider : TimeProvider
         }
     }
 
+    /// <summary>Moves the clock in steps until a condition holds. Other threads get time between the steps.</summary>
+    public Task PassUntilAsync(TimeSpan step, Func<bool> condition, string what) => Wait.UntilAsync(
+        () =>
+        {
+            bool holds = condition();
+            Advance(holds ? TimeSpan.Zero : step);
+            return holds;
+        },
+        what);
+
     /// <summary>Moves the clock without running timers, as a suspended process sees it before its timers run.</summary>
     public void Jump(TimeSpan time)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
@@ -109,6 +110,47 @@ public sealed class ExpiryThreadTests
         using EndAlarm alarm = new(term, time, TimeSpan.FromSeconds(1), null);
 
         await Wait.UntilAsync(() => time.Now().Ticks > 0 && alarm.Token.IsCancellationRequested, "the alarm");
+    }
+
+    // If each one waited for the thread's regular look at the clock, all would take many times the bound of a wait.
+    [Test]
+    public async Task Timer_that_is_due_wakes_the_thread()
+    {
+        using SemaphoreSlim ran = new(0);
+        using IExpiryTimer timer = ExpiryThread.Create(Clock, () => ran.Release());
+        await Wait.ForAsync(OwnThread.Run(() =>
+        {
+            for (int round = 0; round < 2000; round++)
+            {
+                timer.SetTo(Clock.Now());
+                Assert.That(ran.Wait(Wait.Bound));
+            }
+        }));
+    }
+
+    [Test]
+    public async Task All_timers_share_one_thread()
+    {
+        ConcurrentBag<int> threads = [];
+        IExpiryTimer[] timers =
+        [
+            .. Enumerable.Range(0, 50)
+                .Select(_ => ExpiryThread.Create(Clock, () => threads.Add(Environment.CurrentManagedThreadId))),
+        ];
+        try
+        {
+            for (int i = 0; i < timers.Length; i++)
+            {
+                timers[i].SetTo(Clock.Now());
+                await Wait.UntilAsync(() => threads.Count > i, "the timer");
+            }
+        }
+        finally
+        {
+            Array.ForEach(timers, static timer => timer.Dispose());
+        }
+
+        Assert.That(threads.Distinct().Count(), Is.EqualTo(1));
     }
 
     // By its end, the thread has looked at all earlier timers twice.

@@ -4,6 +4,9 @@ namespace Quorum.Managed.Tests;
 
 public sealed class PeriodWorkTests
 {
+    // The end of a period is read before the work is queued, by its alarm, and when a thread takes the work.
+    private const int LastLook = 3;
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [TestCase(1.5, "Use a shorter grace, or a longer totem.consensus.")]
@@ -149,6 +152,74 @@ public sealed class PeriodWorkTests
         Assert.That(work.RenewAndCheckEnding(term), Is.EqualTo(isEnding));
     }
 
+    [Test]
+    public async Task Work_does_not_start_if_its_time_gets_short_while_it_waits_for_a_thread()
+    {
+        SuspendableTimeProvider time = new();
+        bool hasStarted = false;
+        int readings = 0;
+        Period period = new() { LooksLeft = 2, End = () => time.Now() + (++readings < LastLook ? 2 * Second : Second) };
+        PeriodWork work = new(_ => Task.FromResult(hasStarted = true), Second, true, time, null) { Owner = time };
+        Assert.That(await Wait.ForAsync(work.RunAsync(period, default)), Is.Null);
+        Assert.That(hasStarted, Is.False);
+    }
+
+    [Test]
+    public void Work_does_not_start_after_its_call_has_ended_although_all_checks_were_passed()
+    {
+        SuspendableTimeProvider time = new();
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource callEnded = new();
+        TaskCompletionSource checks = new();
+        bool hasStarted = false;
+        int readings = 0;
+        PeriodWork work = new(_ => Task.FromResult(hasStarted = true), Second, true, time, null) { Owner = time };
+        Task run = work.RunAsync(new Period { End = HoldUpTheLastLook }, stop.Token);
+
+        Wait.Until(() => checks.Task.IsCompleted, "the last check");
+        stop.Cancel();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(run));
+        callEnded.SetResult();
+        Quiet.For(Second / 10);
+        Assert.That(hasStarted, Is.False);
+
+        Moment? HoldUpTheLastLook()
+        {
+            if (++readings == LastLook)
+            {
+                checks.SetResult();
+                _ = callEnded.Task.Wait(Wait.Bound);
+            }
+
+            return time.Now() + (2 * Second);
+        }
+    }
+
+    [Test]
+    public void Token_of_old_work_is_cancelled_while_something_still_holds_it()
+    {
+        FinishedWork finished = new();
+        CancellationTokenSource[] sources = [.. Enumerable.Range(0, 1500).Select(_ => new CancellationTokenSource())];
+        Array.ForEach(sources, source => finished.Keep(source, null));
+        finished.Lose(null);
+        Assert.That(sources.Count(static source => !source.IsCancellationRequested), Is.Zero);
+    }
+
+    [Test]
+    public async Task Error_of_a_callback_on_the_token_of_finished_work_is_reported()
+    {
+        using CancellationTokenSource lost = new();
+        TaskCompletionSource<Exception> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = lost.Token.Register(static () => throw new FormatException("callback"));
+        LossSignal.Close(lost, reported.SetResult);
+        Assert.That((await Wait.ForAsync(reported.Task)).GetBaseException(), Is.InstanceOf<FormatException>());
+    }
+
+    [Test]
+    public void Step_that_is_cancelled_throws_although_there_is_time_for_it() =>
+        Assert.CatchAsync<OperationCanceledException>(() => StepTime.WaitAsync(
+            Second, static () => 2 * Second, static () => null, TimeProvider.System, new(canceled: true)));
+
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
         new(work, Second, stopsInTime: false, time, null) { Owner = time };
 
@@ -171,6 +242,8 @@ public sealed class PeriodWorkTests
 
         public FinishedWork? Finished { get; } = new();
 
-        public Moment? RenewEnd() => null;
+        public Func<Moment?> End { get; init; } = static () => null;
+
+        public Moment? RenewEnd() => End();
     }
 }

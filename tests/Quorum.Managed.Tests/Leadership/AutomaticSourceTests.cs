@@ -51,6 +51,37 @@ public sealed class AutomaticSourceTests
         Assert.That((await leading).Token, Is.EqualTo(1));
     }
 
+    [Test]
+    public async Task Process_does_not_elect_while_Pacemaker_restarts()
+    {
+        Presence presence = new(decides: true);
+        AutomaticSource source = Create(presence);
+        _pacemaker.Give(token: 1);
+        _pacemaker.Give(token: 2);
+        _election.Give(token: 3);
+        _ = await LeadAsync(source);
+        presence.Decides = false;
+        Assert.That((await LeadAsync(source)).Token, Is.EqualTo(2));
+    }
+
+    [Test]
+    public async Task Only_the_first_term_of_Pacemaker_waits_for_the_writes_of_an_elected_leader()
+    {
+        Presence presence = new(decides: false);
+        AutomaticSource source = Create(presence);
+        Candidacy candidacy = new(0, null, static _ => { });
+        _pacemaker.Give(token: 1);
+        _pacemaker.Give(token: 2);
+        presence.Appear();
+
+        Task<ILeaderTerm> first = source.LeadAsync(candidacy, CancellationToken.None);
+        Assert.That(_time.IsArmed(ElectionRule.Longest, ElectionRule.Longest));
+        Assert.That(first.IsCompleted, Is.False);
+        _time.Advance(ElectionRule.Longest);
+        _ = await Wait.ForAsync(first);
+        Assert.That((await Wait.ForAsync(source.LeadAsync(candidacy, CancellationToken.None))).Token, Is.EqualTo(2));
+    }
+
     private AutomaticSource Create(Presence presence) => new(_pacemaker, _election, presence, _time);
 
     // Lets the time pass for which writes of an elected leader can be under way.
@@ -72,10 +103,12 @@ public sealed class AutomaticSourceTests
     {
         private readonly CancellationTokenSource _appeared = new();
 
+        public bool Decides { get; set; } = decides;
+
         public CancellationToken Appeared => _appeared.Token;
 
         public Task<bool> DecidesAsync(Action<Exception?> report, CancellationToken cancellationToken) =>
-            Task.FromResult(decides);
+            Task.FromResult(Decides);
 
         public void Appear() => _appeared.Cancel();
     }

@@ -21,6 +21,18 @@ public sealed class ElectionLeaseTests
             new() { Endpoint = QuorumEndpoint.Parse(endpoint), AdditionalTrustedUids = new List<uint>(uids) };
     }
 
+    [Test]
+    public async Task Election_that_is_disposed_twice_leaves_the_monitor_to_the_other()
+    {
+        CorosyncConnectionOptions options = new() { Endpoint = QuorumEndpoint.Path("/nonexistent/twice") };
+        HashSet<object?> before = Monitors();
+        await using ElectionLease other = new(options, new MonitorClock());
+        ElectionLease one = new(options, new MonitorClock());
+        await one.DisposeAsync();
+        await one.DisposeAsync();
+        Assert.That(Monitors().Except(before).Count(), Is.EqualTo(1));
+    }
+
     // The monitors of elections, as the metrics list them.
     private static HashSet<object?> Monitors()
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Quorum.Managed.TestSupport;
 
@@ -156,6 +157,45 @@ public sealed class ElectionMemoryTests
             }
         }
     }
+
+    [Test]
+    public void File_of_zeros_does_not_set_the_clock_back()
+    {
+        File.WriteAllText(FilePath, Content(0));
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        Assert.That(memory.Recall(Today, Now).Read(Now), Is.EqualTo(Today.ToUnixTimeMilliseconds()));
+    }
+
+    [Test]
+    public void File_is_not_written_by_a_process_that_knows_nothing_new()
+    {
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        memory.Keep(ElectionClock.Begin(Today, Now));
+        File.SetLastWriteTimeUtc(FilePath, DateTime.UnixEpoch);
+        memory.Keep(ElectionClock.Begin(Today, Now));
+        Assert.That(File.GetLastWriteTimeUtc(FilePath), Is.EqualTo(DateTime.UnixEpoch));
+    }
+
+    // The mask belongs to the whole process.
+    [Test]
+    [NonParallelizable]
+    public void Process_trusts_its_own_file_whatever_its_umask_is()
+    {
+        uint before = SetMask(0);
+        try
+        {
+            using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+            Assert.That(memory.Problem, Is.Null);
+        }
+        finally
+        {
+            _ = SetMask(before);
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "umask")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern uint SetMask(uint mask);
 
     private static string Content(long token) => string.Create(CultureInfo.InvariantCulture, $" {token:D20} {token:D20}");
 }

@@ -98,17 +98,130 @@ public sealed class ElectionStepTests
         Assert.That(_clock.Read(At(3)), Is.EqualTo(5_002_001));
     }
 
+    [Test]
+    public void Clock_runs_on_from_a_token_that_it_has_heard()
+    {
+        _clock.HearToken(5_000_000, At(1));
+        Assert.That(_clock.Read(At(3)), Is.EqualTo(5_002_001));
+    }
+
+    [Test]
+    public void Latest_reading_that_counts_moves_with_the_clock()
+    {
+        ulong latest = (ulong)(_clock.Read(At(0)) + (long.MaxValue - (1L << 54)));
+        Assert.That(_clock.LeavesHigher(latest, At(0)), Is.False);
+        Assert.That(_clock.LeavesHigher(latest, At(0.001)), Is.True);
+    }
+
+    [Test]
+    public void Elected_process_that_is_no_candidate_any_more_does_not_lead()
+    {
+        Elect();
+        _rule.IsCandidate = false;
+        Assert.That(Step(3)?.Word, Is.EqualTo(ElectionWord.Idle));
+    }
+
+    [Test]
+    public void Lease_that_is_over_allows_no_claim() =>
+        Assert.That(_rule.Step(At(3), new QuorumLease(Ring, Nodes, At(3))), Is.Null);
+
+    // The timeouts were reloaded.
+    [Test]
+    public void Shorter_lease_does_not_take_back_the_time_of_a_term()
+    {
+        Elect();
+        _ = Step(3);
+        _rule.Renew(At(6), new QuorumLease(Ring, Nodes, At(6.5)));
+        Assert.That(_rule.End(At(6)), Is.EqualTo(At(7)));
+    }
+
+    [TestCase(3, 5.1)]
+    [TestCase(7, 8.1)]
+    public void Leader_that_has_died_is_waited_for_until_its_term_or_its_hold_is_over(double died, double over)
+    {
+        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(3));
+        _rule.GroupChanged(new([Self], [], [Other with { Reason = CpgReason.ProcessDown }]), Self, At(died));
+        Elect(at: died);
+        _ = Step(over - 0.01);
+        Assert.That(_rule.IsLeading, Is.False);
+        _ = Step(over);
+        Assert.That(_rule.IsLeading, Is.True);
+    }
+
+    [TestCase(7.9, true)]
+    [TestCase(8, false)]
+    public void Message_that_comes_back_renews_the_hold_only_while_that_lasts(double back, bool renews)
+    {
+        Elect();
+        _rule.Read(Self, Step(6).GetValueOrDefault(), At(back));
+        _ = Step(8.5);
+        Assert.That(_rule.IsLeading, Is.EqualTo(renews));
+    }
+
+    // corosync before 3.1.6 can damage messages.
+    [Test]
+    public void Message_with_an_old_number_renews_no_hold()
+    {
+        Elect();
+        _rule.Read(Self, Step(6).GetValueOrDefault() with { Number = 1 }, At(6));
+        _ = Step(8.5);
+        Assert.That(_rule.IsLeading, Is.False);
+    }
+
+    [Test]
+    public void Claim_that_comes_back_after_it_was_given_up_does_not_count()
+    {
+        ElectionMessage claim = Step(3).GetValueOrDefault();
+        _rule.GiveUp();
+        _rule.Read(Self, claim, At(3));
+        Assert.That(Step(3)?.Word, Is.EqualTo(ElectionWord.Claim));
+    }
+
+    [Test]
+    public void Claim_that_comes_back_in_another_ring_does_not_count()
+    {
+        ElectionMessage claim = Step(3).GetValueOrDefault();
+        RingId next = Ring with { Sequence = 8 };
+        _rule.RingChanged(next, Nodes, At(3));
+        _rule.Read(Self, claim, At(3));
+        Assert.That(_rule.Step(At(3), new QuorumLease(next, Nodes, At(7)))?.Word, Is.EqualTo(ElectionWord.Claim));
+    }
+
+    [Test]
+    public void Process_that_has_led_last_goes_first()
+    {
+        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        Assert.That(Step(6), Is.Null);
+        Elect(at: 6.5);
+        _ = Step(6.5);
+        _ = Step(20);
+        _rule.GiveUp();
+        _ = _rule.Step(At(21), null);
+        Assert.That(Step(22)?.Word, Is.EqualTo(ElectionWord.Claim));
+    }
+
+    [Test]
+    public void Head_start_of_the_last_leader_counts_from_when_this_process_is_a_candidate()
+    {
+        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        _rule.IsCandidate = false;
+        _ = Step(6);
+        _rule.IsCandidate = true;
+        Assert.That(Step(7), Is.Null);
+        Assert.That(Step(7.5)?.Word, Is.EqualTo(ElectionWord.Claim));
+    }
+
     private static Moment At(double seconds) => new Moment(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);
 
     private ElectionMessage? Step(double seconds) =>
         _rule.Step(At(seconds), new QuorumLease(Ring, Nodes, At(seconds + 4)));
 
-    // The claim and two more messages come back after 3 s. The next step would begin the term.
-    private void Elect()
+    // The claim and two more messages come back at once. The next step would begin the term.
+    private void Elect(double at = 3)
     {
         for (int count = 0; count < 3; count++)
         {
-            _rule.Read(Self, Step(3).GetValueOrDefault(), At(3));
+            _rule.Read(Self, Step(at).GetValueOrDefault(), At(at));
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
@@ -430,6 +431,86 @@ public sealed class LeaderElectionTests
     [TestCase("ä")]
     public void Name_that_cannot_be_one_is_refused(string name) =>
         Assert.Throws<ArgumentException>(() => _ = new LeaderElection(name));
+
+    [TestCase(false, false)]
+    [TestCase(true, true)]
+    public async Task Leader_is_no_candidate_after_its_last_run_or_after_it_has_resigned(bool restarts, bool resigns)
+    {
+        SuspendableTimeProvider time = new();
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
+        FakeTerm first = _source.Give(token: 1, time.Now() + TimeSpan.FromSeconds(10));
+        _source.Give(token: 2);
+        await Wait.ForAsync(election.RunWhileLeaderAsync(
+            async (term, lost) =>
+            {
+                if (term.FencingToken == 1)
+                {
+                    time.Advance(TimeSpan.FromSeconds(resigns ? 0 : 7));
+                    await (resigns ? election.ResignAsync(CancellationToken.None) : Task.Delay(Timeout.Infinite, lost));
+                }
+            },
+            new() { Grace = TimeSpan.FromSeconds(3), Restart = restarts }));
+        await Wait.ForAsync(first.Ended);
+        Assert.That(first.StaysCandidate, Is.False);
+    }
+
+    [Test]
+    public async Task Election_keeps_nothing_of_work_that_has_ended()
+    {
+        WeakReference? leadership = null;
+        _source.Give(token: 1);
+        await Wait.ForAsync(_election.RunWhileLeaderAsync((term, _) => Task.FromResult(leadership = new(term))));
+        await Wait.UntilAsync(
+            () =>
+            {
+                GC.Collect();
+                return !leadership!.IsAlive;
+            },
+            "the collection of the term");
+    }
+
+    [Test]
+    public async Task Absence_of_a_leader_counts_from_the_start_and_a_failed_connection_is_the_error()
+    {
+        SuspendableTimeProvider time = new();
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
+        time.Advance(TimeSpan.FromHours(1));
+        election.Start();
+        await Wait.UntilAsync(() => election.Error is QuorumConnectException, "the error");
+        time.Jump(TimeSpan.FromSeconds(3));
+        Assert.That(election.Absence, Is.EqualTo(TimeSpan.FromSeconds(3)));
+    }
+
+    [Test]
+    public async Task Metrics_list_an_election_from_its_start_unless_it_is_a_fake([Values] bool observes)
+    {
+        string name = "test-" + Guid.NewGuid().ToString("N");
+        await using LeaderElection election = new(name, NoDaemon, null, (_, _, _) => _source) { Observes = observes };
+        election.Start();
+
+        HashSet<string> instruments = [];
+        using MeterListener listener = new();
+        listener.InstrumentPublished = static (instrument, self) => self.EnableMeasurementEvents(instrument);
+        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) => Note(instrument, tags));
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Note(instrument, tags));
+        listener.Start();
+        listener.RecordObservableInstruments();
+        string[] expected = observes ? ["quorum.leader.leads", "quorum.leader.absence"] : [];
+        Assert.That(instruments, Is.EquivalentTo(expected));
+
+        void Note(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        {
+            if (tags is [var tag] && Equals(tag.Value, name))
+            {
+                _ = instruments.Add(instrument.Name);
+            }
+        }
+    }
+
+    [Test]
+    public void List_of_leaders_checks_its_options() =>
+        Assert.CatchAsync<ArgumentException>(() =>
+            LeaderElection.GetLeadersAsync(NoDaemon.Connection with { RequestTimeout = TimeSpan.FromSeconds(-5) }));
 
     private sealed class ContextClock(AsyncLocal<string> local) : TimeProvider
     {

@@ -22,4 +22,8 @@ public sealed class NoticeTests
     [TestCase("source=None\ntoken=7\nsince=1\n\n")]
     public void What_is_no_notice_is_skipped(string message) =>
         Assert.That(Notice.TryRead(Encoding.UTF8.GetBytes(message)), Is.Null);
+
+    [Test]
+    public void Fields_without_the_empty_line_are_no_notice() =>
+        Assert.That(Notice.TryRead("source=Election\ntoken=7\nsince=1\nvalue=yes"u8), Is.Null);
 }

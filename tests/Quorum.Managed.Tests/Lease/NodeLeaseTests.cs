@@ -1,4 +1,5 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
@@ -194,5 +195,67 @@ public sealed class NodeLeaseTests
         LeaseScene scene = new() { Votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1), (4, 0)) };
         scene.Connect();
         Assert.That(scene.PassUntil(snapshot => snapshot.IsQuorate), Is.GreaterThan(LeaseScene.Consensus));
+    }
+
+    [Test]
+    public void Lease_and_proof_end_with_their_connection()
+    {
+        NodeLease lease = ProvedLease(new SuspendableTimeProvider());
+        lease.Renew(9);
+        Assert.That(lease.IsRunning);
+
+        lease.Connected();
+        lease.CountersRead(new TokenReading(new TokenState(1, 1, 1, 1), false, default), isCurrent: true);
+        lease.Renew(9);
+        Assert.That(lease.End, Is.Null);
+    }
+
+    [Test]
+    public void Proof_renews_nothing_once_the_daemon_hides_its_statistics()
+    {
+        NodeLease lease = ProvedLease(new SuspendableTimeProvider());
+        lease.CountersRead(new TokenReading(null, IsUnavailable: true, default), isCurrent: true);
+        lease.Renew(9);
+        Assert.That(lease.End, Is.Null);
+    }
+
+    [Test]
+    public void Lease_ends_while_the_quorum_of_a_new_ring_is_awaited([Values] bool wasQuorate)
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        if (!wasQuorate)
+        {
+            scene.Tell(LeaseScene.All, quorate: false);
+        }
+
+        RingId next = scene.Ring with { Sequence = scene.Ring.Sequence + 4 };
+        scene.Evaluator.Notified(new NodeListChanged(next, LeaseScene.All, default, default), scene.Time.Now());
+        scene.Time.Advance(TimeSpan.FromMilliseconds(LeaseScene.Lease));
+        scene.Evaluator.Expire();
+        Assert.That(
+            (scene.Now.State, scene.Now.UnknownReason),
+            Is.EqualTo(wasQuorate
+                ? (QuorumState.Unknown, QuorumUnknownReason.LeaseExpired)
+                : (QuorumState.Inquorate, QuorumUnknownReason.None)));
+    }
+
+    [Test]
+    public void Lease_that_still_runs_gives_no_yes_without_the_votes()
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        scene.Evaluator.ConfigurationRead(new DaemonConfiguration(scene.Timing, null));
+        scene.Evaluator.Notified(new QuorumChanged(true, scene.Ring, LeaseScene.All), scene.Time.Now());
+        scene.Evaluator.Answered(true, scene.Time.Now(), scene.Evaluator.Notifications);
+        Assert.That(scene.Now.IsQuorate, Is.False);
+    }
+
+    // Ring 9 has just been proved.
+    private static NodeLease ProvedLease(TimeProvider time)
+    {
+        NodeLease lease = new(TimeSpan.FromMilliseconds(LeaseScene.Margin), time);
+        lease.ConfigurationRead(new DaemonConfiguration(LeaseScene.TimingOf(3000, 3600, 700), null));
+        lease.CountersRead(new TokenReading(new TokenState(1, 1, 1, 1), false, default), isCurrent: true);
+        lease.ProofRead(new ProofResult(new RingProof(new RingId(new NodeId(1), 9), time.Now()), null));
+        return lease;
     }
 }

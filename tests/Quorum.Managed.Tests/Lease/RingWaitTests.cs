@@ -108,6 +108,38 @@ public sealed class RingWaitTests
         Assert.That(First.IsSameRing(First with { Received = 101, Age = 5 }));
     }
 
+    [Test]
+    public void Ring_of_all_nodes_waits_no_longer_than_a_lease()
+    {
+        Report(9, LeaseScene.Nodes(1, 2, 3, 4, 5), at: 0);
+        Assert.That(End(lease: 1), Is.EqualTo(At(2)));
+    }
+
+    // The token was lost 1.5 s before the ring was left, but the reading that shows it came late.
+    [Test]
+    public void Lost_token_never_makes_the_wait_longer()
+    {
+        Report(9, Four, at: 0);
+        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        _ = End();
+        _wait.CountersRead(Gathering, At(100), isCurrent: true, Timing);
+        _wait.CountersRead(Gathering with { Age = 1500 }, At(102), isCurrent: true, Timing);
+        _wait.CountersRead(Gathering with { Age = 1500 }, At(103), isCurrent: true, Timing);
+        Report(13, Three, at: 104, left: Fourth);
+        _wait.CountersRead(Next, At(104), isCurrent: true, Timing);
+        Assert.That(End(), Is.EqualTo(At(110)));
+    }
+
+    [Test]
+    public void Age_that_is_read_together_with_a_new_token_says_nothing()
+    {
+        RingExit exit = new(First);
+        TokenState later = First with { Received = 101, Age = 5000 };
+        exit.Add(later, At(10), Timing);
+        exit.Add(later, At(11), Timing);
+        Assert.That(exit.LastTokenBy, Is.Null);
+    }
+
     private static Moment At(double seconds) => new((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
 
     private static RingId RingOf(ulong sequence) => new(new NodeId(1), sequence);

@@ -76,6 +76,20 @@ public sealed class DaemonRecordsTests
         Assert.That(attempts, Is.InRange(1, 100));
     }
 
+    [Test]
+    public void Cancelled_reading_does_not_blame_the_daemon()
+    {
+        using DaemonRecords records = new(
+            new CorosyncConnectionOptions(), Wait.Bound, static (_, _, token) => new(LateAsync(token)));
+        Assert.CatchAsync<OperationCanceledException>(() => records.ReadStallAsync(new(canceled: true)).AsTask());
+
+        static async Task<CmapConnection> LateAsync(CancellationToken token)
+        {
+            await Task.Delay(10, CancellationToken.None);
+            throw new OperationCanceledException(token);
+        }
+    }
+
     private static QuorumConnectException Failure(int errno) =>
         new(Errno.ToCorosyncError(errno), errno, IpcStage.Connect, "No.");
 

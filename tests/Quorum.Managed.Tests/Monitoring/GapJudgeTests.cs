@@ -271,6 +271,100 @@ public sealed class GapJudgeTests
         Assert.That(judge.Doubt, Does.Contain("stalled"));
     }
 
+    [Test]
+    public void Gap_is_asked_about_at_the_usual_pace_while_readings_are_quick() =>
+        Assert.That(Connect(new()).Interval, Is.EqualTo(TimeSpan.FromMilliseconds(500)));
+
+    // The daemon can give outdated answers for 7.6 s at first, then for 5.4 s, then for 3.2 s.
+    [TestCase(15, 0, 7, true)]
+    [TestCase(16, 0, 7, false)]
+    [TestCase(16, 1, 5, true)]
+    [TestCase(16, 11, 5, false)]
+    public void Shorter_timeouts_count_when_they_were_reported_for_twice_the_longer_ones(
+        int first, int second, int ageOfStall, bool counts)
+    {
+        GapJudge judge = Connect(new());
+        ReportFor(LeaseScene.TimingOf(2000, 2400, 500), first);
+        if (second > 0)
+        {
+            ReportFor(LeaseScene.TimingOf(1000, 1200, 250), second);
+        }
+
+        judge.Connected(Request());
+        AnswerWithStall(judge, _time.GetUtcNow().AddSeconds(-ageOfStall));
+        Assert.That(judge.IsPending, Is.EqualTo(counts));
+
+        void ReportFor(TokenTiming timing, int seconds)
+        {
+            judge.TimingRead(timing);
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            judge.TimingRead(timing);
+        }
+    }
+
+    [Test]
+    public void Stall_before_a_connection_counts_although_the_wall_clock_is_set_forward()
+    {
+        GapJudge judge = Connect(new());
+        DateTimeOffset end = _time.GetUtcNow().AddSeconds(-1);
+        _time.JumpWallClock(TimeSpan.FromHours(1));
+        AnswerWithStall(judge, end);
+        Assert.That(judge.IsPending);
+    }
+
+    [Test]
+    public void Suspension_is_no_gap_for_a_monitor_that_waits_for_nothing()
+    {
+        GapJudge judge = Connect(new() { RecoverySettleTime = TimeSpan.Zero });
+        judge.Resumed(isUndated: false);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    [Test]
+    public void Time_alone_ends_the_doubt_after_a_suspension_if_the_daemon_has_no_statistics()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+        AnswerWithoutRecord(judge);
+        _time.Advance(TimeSpan.FromSeconds(7.6));
+        AnswerWithoutRecord(judge);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    [Test]
+    public void Each_gap_of_a_daemon_without_a_record_takes_the_whole_time()
+    {
+        GapJudge judge = Connect(new());
+        AnswerWithoutRecord(judge);
+        _time.Advance(TimeSpan.FromSeconds(7.6));
+        AnswerWithoutRecord(judge);
+        judge.Silent(Request());
+        AnswerWithoutRecord(judge);
+        Assert.That(judge.IsPending);
+    }
+
+    [Test]
+    public void Ring_that_the_last_daemon_was_forming_does_not_hold_up_the_next_connection()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+        Answer(judge);
+        Answer(judge);
+        judge.Answered(true, null, new StallReading(default(StallRecord), false, _time.Now()), new(9, 2, 1, 1));
+
+        _time.Advance(TimeSpan.FromSeconds(7.6));
+        judge.Connected(Request());
+        Answer(judge);
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.False);
+    }
+
+    private void AnswerWithStall(GapJudge judge, DateTimeOffset end) => judge.Answered(
+        true, null, new StallReading(new StallRecord(end, TimeSpan.FromSeconds(9)), false, _time.Now()), null);
+
+    private void AnswerWithoutRecord(GapJudge judge) =>
+        judge.Answered(true, null, new StallReading(null, IsMissing: true, _time.Now()), null);
+
     private AnsweredRequest Request() => new(_time.Now(), _time.GetUtcNow());
 
     private GapJudge Connect(QuorumMonitorOptions options)

@@ -260,6 +260,37 @@ public sealed class MonitorEvaluatorTests : EvaluatorFixture
         Expect(QuorumState.Unknown, QuorumUnknownReason.Stopped);
     }
 
+    [Test]
+    public void New_connection_ends_the_error_of_the_last()
+    {
+        Evaluator.Disconnected(new IOException("Gone."));
+        Evaluator.Connected(Time.Now());
+        Assert.That(Now.Error, Is.Null);
+    }
+
+    [Test]
+    public void Names_are_shown_while_the_quorum_service_is_away()
+    {
+        Dictionary<NodeId, string> names = new() { [new(1)] = "one" };
+        Evaluator.ServiceRead(new NamesReading(new(ClusterPartKind.Configuration, Time.GetUtcNow(), null), names));
+        Assert.That(Now.Names, Is.EqualTo(names));
+    }
+
+    // The stall ended 29 s before the attempt, and counts for 30 s. Only the wall clock of the attempt shows that.
+    [Test]
+    public void Stall_is_dated_by_the_wall_clock_as_it_was_when_the_attempt_to_connect_began()
+    {
+        QuorumEvaluator evaluator = new(new QuorumMonitorOptions(), Time);
+        (Moment attempt, DateTimeOffset end) = (Time.Now(), Time.GetUtcNow().AddSeconds(-29));
+        Time.Advance(TimeSpan.FromSeconds(0.5));
+        evaluator.Connected(attempt);
+        Time.JumpWallClock(TimeSpan.FromHours(1));
+        evaluator.Notified(new QuorumChanged(true, A, All), Time.Now());
+        StallReading stall = new(new StallRecord(end, TimeSpan.FromSeconds(9)), false, Time.Now());
+        evaluator.Answered(true, Time.Now(), evaluator.Notifications, stall: stall);
+        Assert.That(evaluator.Snapshot.UnknownReason, Is.EqualTo(QuorumUnknownReason.Settling));
+    }
+
     private void Settle()
     {
         for (int i = 0; i < 5; i++)

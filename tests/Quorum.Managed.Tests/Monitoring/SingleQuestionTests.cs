@@ -93,6 +93,39 @@ public sealed class SingleQuestionTests
         Assert.That(took, Is.GreaterThan(TimeForProof));
     }
 
+    [Test]
+    public async Task Daemon_without_a_provider_is_reported_as_soon_as_its_members_are_known()
+    {
+        FakeDaemon daemon = new() { Type = QuorumType.Free, Quorate = true };
+        using MonitorIdentity identity = MonitorIdentity.Take("quorum");
+        QuorumMonitorOptions options = new() { Identity = identity, Assurance = QuorumAssurance.None };
+        SuspendableTimeProvider time = new();
+        TimeSpan interval = TimeSpan.FromMilliseconds(10);
+        using MonitorCore core = new(options with { ProbeInterval = interval }, time, static _ => { });
+        Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
+            .AskAsync(await daemon.ConnectAsync(options, core.Time, default), CancellationToken.None);
+        time.Advance(interval);
+        await Wait.UntilAsync(() => core.Facts.Answer is not null, "the answer");
+        daemon.Say(true, Ring, All);
+        Assert.That((await Wait.ForAsync(asking)).Facts.Newest?.Members, Is.EqualTo(All));
+    }
+
+    [Test]
+    public async Task Proof_that_is_under_way_without_an_error_is_awaited_after_its_time()
+    {
+        FakeDaemon daemon = new();
+        daemon.Say(true, Ring, All);
+        using MonitorIdentity identity = MonitorIdentity.Take("quorum");
+        SuspendableTimeProvider time = new();
+        QuorumMonitorOptions options =
+            new() { Identity = identity, MaxStaleness = TimeSpan.FromHours(1), RecoverySettleTime = 2 * TimeForProof };
+        using MonitorCore core = new(options with { ProbeInterval = TimeForProof / 4 }, time, static _ => { });
+        Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
+            .AskAsync(await daemon.ConnectAsync(options, time, default), CancellationToken.None);
+        await time.PassUntilAsync(TimeForProof / 4, () => asking.IsCompleted, "the answer");
+        Assert.That((await asking).Snapshot.IsQuorate);
+    }
+
     // The clock moves only while the question waits for a timer.
     private static async Task<(SingleAnswer Answer, TimeSpan Took)> AskLiveAsync(FakeDaemon daemon)
     {

@@ -52,6 +52,15 @@ internal sealed class FakeDaemon
     // Disposing a connection takes until this completes.
     public Task Closed { get; set; } = Task.CompletedTask;
 
+    // A reading of the token's counters fails with it.
+    public Exception? TokenError { get; set; }
+
+    // Runs in the monitor's thread, before each reading of the configuration.
+    public Action? Reads { get; set; }
+
+    // A reading that is cancelled takes until this completes.
+    public Task Cancelled { get; set; } = Task.CompletedTask;
+
     public int VoteReadings { get; private set; }
 
     public int Connects { get; private set; }
@@ -205,10 +214,12 @@ internal sealed class FakeDaemon
 
         public ProofResult FollowProofs(TimeSpan interval) => daemon.Proof;
 
-        public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) => new(daemon.Token);
+        public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
+            daemon.TokenError is { } error ? throw error : new(daemon.Token);
 
         public async ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken end)
         {
+            daemon.Reads?.Invoke();
             if (daemon.TimingError is { } error)
             {
                 throw error;
@@ -220,7 +231,9 @@ internal sealed class FakeDaemon
             }
 
             daemon.VoteReadings++;
-            await daemon.VotesListed.WaitAsync(end);
+            await daemon.VotesListed.WaitAsync(end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await (end.IsCancellationRequested ? daemon.Cancelled : Task.CompletedTask);
+            end.ThrowIfCancellationRequested();
             return new(
                 daemon.Timing,
                 new ConfiguredVotes(daemon.Votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false));

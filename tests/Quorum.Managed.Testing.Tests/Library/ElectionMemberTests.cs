@@ -1,0 +1,218 @@
+using System.Collections.Concurrent;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Testing.Tests;
+
+public sealed class ElectionMemberTests : SimulatorFixture
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private ConcurrentQueue<Exception?> _reports = null!;
+    private ElectionMember _member = null!;
+
+    [SetUp]
+    public async Task JoinAsync()
+    {
+        _reports = [];
+        _member = await ElectionMember.JoinAsync(Name, OptionsAt(1), Time, null, _reports.Enqueue, default);
+    }
+
+    [TearDown]
+    public async Task EndAsync() => await _member.DisposeAsync();
+
+    [Test]
+    public async Task Member_answers_a_newcomer_at_once_and_ends_if_it_is_no_candidate_for_a_second()
+    {
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await HearAsync(witness, ElectionWord.Idle);
+        await TimerAsync(0.1);
+        Assert.That(_member.IsRunning);
+        await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
+    }
+
+    [Test]
+    public async Task Term_is_lost_by_the_first_reading_of_its_end_after_a_suspension()
+    {
+        ElectionTerm term = await LeadAsync();
+        Time.Jump(TimeSpan.FromMinutes(1));
+        Assert.That(term.RenewEnd() < Time.Now());
+        Assert.That(term.IsLost);
+    }
+
+    [Test]
+    public async Task Term_that_nobody_reads_is_lost_with_its_time_or_its_daemon([Values] bool isKilled)
+    {
+        ElectionTerm term = await LeadAsync();
+        if (isKilled)
+        {
+            Nodes.Cluster.Kill(1);
+        }
+        else
+        {
+            Nodes.Cluster.Partition([1]);
+            await PassUntilAsync(() => term.IsLost, "the end of the lease");
+        }
+
+        await Wait.UntilAsync(() => term.Lost.IsCancellationRequested, "the loss");
+    }
+
+    [Test]
+    [NonParallelizable]
+    public async Task Term_is_lost_with_its_connection_although_the_thread_pool_is_starved()
+    {
+        ElectionTerm term = await LeadAsync();
+        using BlockedPool blocked = new();
+        Nodes.Cluster.Kill(1);
+        Wait.Until(() => term.RenewEnd() is not null && term.IsLost, "the loss");
+    }
+
+    [Test]
+    public async Task Process_that_is_elected_while_its_last_work_runs_gets_a_new_term_for_the_next()
+    {
+        ElectionTerm first = await LeadAsync();
+        Moment? end = first.RenewEnd();
+        Time.Jump(TimeSpan.FromMinutes(1));
+        await PassUntilAsync(() => first.IsLost, "the loss");
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        _ = await PassUntilAsync(HearAsync(witness, ElectionWord.Lead, times: 4), "its messages that it leads");
+
+        ElectionTerm second = await LeadAsync();
+        Assert.That(second.Token, Is.GreaterThan(first.Token));
+        Assert.That(first.RenewEnd(), Is.EqualTo(end));
+    }
+
+    [Test]
+    public async Task Process_whose_term_has_lapsed_stays_for_a_second_and_claims_nothing()
+    {
+        ElectionTerm term = await LeadAsync();
+        Time.Jump(TimeSpan.FromMinutes(1));
+        await term.EndAsync(staysCandidate: false);
+
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await HearAsync(witness, ElectionWord.Idle);
+        await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
+    }
+
+    [TestCase(true, 11, true)]
+    [TestCase(true, 0, false)]
+    [TestCase(false, 11, false)]
+    public async Task Leader_stays_in_the_group_only_as_a_candidate_after_a_steady_term(
+        bool staysCandidate, int seconds, bool stays)
+    {
+        ElectionTerm term = await LeadAsync();
+
+        // The clock slows down when a renewal is late.
+        for (Moment end = Time.Now() + (seconds * Second); Time.Now() < end; await Task.Delay(1))
+        {
+            Time.Advance(Second / (IsRenewed(term) ? 10 : 10_000));
+        }
+
+        Assert.That(_member.EndCandidacy(term, staysCandidate), Is.EqualTo(stays));
+    }
+
+    // The others would wait for a process that has merely ended.
+    [Test]
+    public async Task Leader_leaves_the_group_before_it_closes_its_connection()
+    {
+        ElectionTerm term = await LeadAsync();
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await term.EndAsync(staysCandidate: false);
+        CpgNotification left = await Wait.ForAsync(
+            witness.ReadNotificationsAsync(), static one => one is CpgGroupChanged { Left.Count: > 0 }, "its end");
+        Assert.That(((CpgGroupChanged)left).Left[0].Reason, Is.EqualTo(CpgReason.Leave));
+    }
+
+    [Test]
+    public async Task Candidate_is_told_why_its_connection_has_ended_and_can_still_leave()
+    {
+        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Nodes.Cluster.Kill(1);
+        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(leading));
+        await _member.LeaveAsync();
+    }
+
+    [Test]
+    public async Task Message_that_corosync_did_not_take_in_time_is_sent_later()
+    {
+        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await HearAsync(witness, ElectionWord.Idle);
+
+        IDisposable hang = Nodes[1].Inject(SimulatorFault.FlowControl());
+        await using CpgConnection newcomer = await JoinAsync(3, ElectionGroups.Candidates(Name));
+        await TimerAsync(1);
+        Time.Advance(Second);
+        await PassUntilAsync(() => Time.IsArmed(Second, Second), "the next attempt");
+        hang.Dispose();
+
+        await HearAsync(newcomer, ElectionWord.Idle);
+        await _member.DisposeAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+    }
+
+    [Test]
+    public async Task Refused_look_for_the_leader_of_Pacemaker_delays_the_claim_and_only_changes_are_reported()
+    {
+        // The join of the lease's group asks for members too.
+        await using CpgConnection witness = await CpgConnection.ConnectAsync(At(2));
+        await Wait.UntilAsync(() => witness.GetGroups().Count == 2, "the lease's group");
+        int refusals = 0;
+        Refuses = (service, id) => (service, id) == ("cpg", CpgMembershipRequest.ResponseId) && ++refusals < 4
+            ? CorosyncError.Access
+            : null;
+        _ = await LeadAsync();
+        Assert.That(refusals, Is.GreaterThan(3));
+        Assert.That(_reports.Count(static one => one is QuorumException { Error: CorosyncError.Access }), Is.Positive);
+        Assert.That(_reports.Take(2).Count(static one => one is null), Is.LessThan(2));
+    }
+
+    [Test]
+    public async Task Leader_of_Pacemaker_on_a_node_that_has_gone_delays_no_claim()
+    {
+        AddMemberOfMissingNode(ElectionGroups.NamedByPacemaker(Name));
+        Assert.That((await LeadAsync()).Presence, Is.Not.Null);
+    }
+
+    [Test]
+    public async Task Process_whose_grace_is_refused_is_no_candidate([Values] bool isLeaseTooShort)
+    {
+        await _member.DisposeAsync();
+        await using SimulatorGroup nodes = SimulatorGroup.Start(
+            new SimulatedCluster(3), new() { TokenTimeout = isLeaseTooShort ? Second / 10 : Second });
+        PatientOptions connection = PatientOptions.At(nodes[1].Endpoint);
+        LeaderElectionOptions options = new() { Connection = connection, Connector = new(connection, Time) };
+        await using ElectionMember member =
+            await ElectionMember.JoinAsync(Name, options, Time, null, _ => { }, default);
+
+        Task<ElectionTerm?> leading = member.LeadAsync(new(0, 5 * Second, _reports.Enqueue), CancellationToken.None);
+        Assert.That(
+            () => PassUntilAsync(leading, "the refusal"),
+            Throws.InvalidOperationException.With.Message.Contains($"the term of '{Name}'"));
+        await PassUntilAsync(() => !member.IsRunning, "the end of the member");
+    }
+
+    private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
+        Wait.ForAsync(
+            witness.ReadNotificationsAsync(),
+            one => one is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Word == word && --times == 0,
+            $"the message {word}");
+
+    private bool IsRenewed(ElectionTerm term) => term.RenewEnd() - Time.Now() == ElectionRule.Longest;
+
+    // The clock stands still afterwards. On a busy machine it may have run ahead, and a term is over by then.
+    private async Task<ElectionTerm> LeadAsync()
+    {
+        while (true)
+        {
+            Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+            ElectionTerm term = (await PassUntilAsync(leading, "a term"))!;
+            await Time.PassUntilAsync(Second / 1000, () => IsRenewed(term) || term.IsLost, "its renewal");
+            if (!term.IsLost)
+            {
+                return term;
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Testing.Tests;
+
+public sealed class LeaderBoardTests : SimulatorFixture
+{
+    [Test]
+    public async Task Leader_whose_process_has_ended_is_forgotten()
+    {
+        await using LeaderElection observer = await ObserveAsync();
+        CpgConnection leader = await JoinAsync(2, ElectionGroups.Board(Name));
+        await leader.SendAsync(Notice.ToBytes(new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null)));
+        await Wait.UntilAsync(() => observer.Leader is not null, "the leader");
+        await leader.DisposeAsync();
+        await Wait.UntilAsync(() => observer.Leader is null, "the end of the leader");
+    }
+
+    [Test]
+    public async Task Key_that_cannot_be_read_names_nobody_until_it_is_read_again_after_a_pause()
+    {
+        string key = ElectionGroups.NamedByPacemaker(Name);
+        Nodes[1].SetKey(key, CmapValue.Of("version=1 token=7 since=1"));
+        await using LeaderElection observer = await ObserveAsync();
+        await Wait.UntilAsync(() => observer.Leader is not null, "the leader");
+
+        Refuses = static (service, _) => service == "cmap" ? CorosyncError.Access : null;
+        Nodes[1].SetKey(key, CmapValue.Of("version=1 token=8 since=2"));
+        await TimerAsync(1);
+        await Wait.UntilAsync(() => ConnectionsTo("cmap") == 0, "the end of the connection");
+        await using CpgConnection newcomer = await JoinAsync(2, ElectionGroups.Board(Name));
+        await Wait.UntilAsync(() => observer.Leader is null, "the end of the old notice");
+
+        Refuses = null;
+        await PassUntilAsync(() => observer.Leader?.Since == DateTimeOffset.FromUnixTimeSeconds(2), "the new key");
+    }
+
+    [Test]
+    public async Task List_of_leaders_that_is_cancelled_throws()
+    {
+        await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
+
+        // It is cancelled when it joins the election's board. On a busy machine it can have ended by then.
+        bool isCancelled = false;
+        for (int round = 0; round < 100 && !isCancelled; round++)
+        {
+            TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Refuses = (service, id) =>
+            {
+                _ = (service, id) == ("cpg", CpgJoinRequest.ResponseId) && joined.TrySetResult();
+                return null;
+            };
+            using CancellationTokenSource stop = new();
+            Task listing = LeaderElection.GetLeadersAsync(At(1), stop.Token);
+            await Wait.ForAsync(Task.WhenAny(listing, joined.Task));
+            await stop.CancelAsync();
+            isCancelled = (await Wait.ForAsync(Task.WhenAny(listing))).IsCanceled;
+        }
+
+        Assert.That(isCancelled);
+    }
+
+    [Test]
+    public async Task Join_that_takes_longer_than_a_request_may_is_reported_and_goes_on()
+    {
+        TaskCompletionSource<Exception?> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CpgConnection group = await CpgConnection.ConnectAsync(At(1));
+        IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
+        Task joining = OptionsAt(1).Connector!.JoinAsync(group, Name, reported.SetResult, CancellationToken.None);
+        Time.Advance(((CorosyncConnectionOptions)At(1)).RequestTimeout);
+        Assert.That((await Wait.ForAsync(reported.Task))?.Message, Does.Contain($"into the group {Name} yet"));
+
+        hang.Dispose();
+        await Wait.ForAsync(joining);
+    }
+
+    [Test]
+    public async Task Join_that_is_refused_fails_after_a_pause()
+    {
+        Refuses = static (_, id) => id == CpgJoinRequest.ResponseId ? CorosyncError.Access : null;
+        Task<CpgConnection> joining = OptionsAt(1).Connector!.JoinAsync(Name, static _ => { }, CancellationToken.None);
+        await TimerAsync(0.25);
+        Assert.CatchAsync<QuorumException>(() => PassUntilAsync(joining, "the error"));
+    }
+
+    private async Task<LeaderElection> ObserveAsync()
+    {
+        await using CpgConnection witness = await CpgConnection.ConnectAsync(At(3));
+        LeaderElection observer = new(Name, new() { Connection = At(1) }, Time);
+        observer.Start();
+        await Wait.UntilAsync(() => witness.GetMembers(ElectionGroups.Board(Name)).Count > 0, "the observer");
+        return observer;
+    }
+}

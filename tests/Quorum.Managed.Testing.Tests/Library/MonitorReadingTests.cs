@@ -1,0 +1,136 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Testing.Tests;
+
+// What a monitor reads from the services beside quorum, over real connections.
+public sealed class MonitorReadingTests : SimulatorFixture
+{
+    [Test]
+    public async Task Connection_to_cmap_that_is_made_after_the_disposal_is_closed()
+    {
+        TaskCompletionSource<CmapConnection> connected = new();
+        DaemonRecords records = new(At(1), TimeSpan.FromMilliseconds(1), (_, _, _) => new(connected.Task));
+        Assert.ThrowsAsync<QuorumException>(() => records.ReadStallAsync(default).AsTask());
+        records.Dispose();
+
+        await using CmapConnection late = await CmapConnection.ConnectAsync(At(1));
+        connected.SetResult(late);
+        await Wait.UntilAsync(() => ConnectionsTo("cmap") == 0, "the end of the connection");
+    }
+
+    // Only a list of keys would stay open at the daemon.
+    [Test]
+    public async Task Late_answer_costs_only_the_connection_for_the_configuration([Values] bool isOfStatistics)
+    {
+        CorosyncConnectionOptions options = At(1);
+        await using CmapConnection cmap =
+            await CmapConnection.ConnectAsync(options with { RequestTimeout = TimeSpan.FromMilliseconds(10) });
+        using DaemonRecords records = new(options, Wait.Bound, (_, _, _) => new(cmap));
+        using IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
+        Assert.ThrowsAsync<QuorumException>(() => isOfStatistics
+            ? records.ReadStallAsync(default).AsTask()
+            : records.ReadConfigurationAsync(onlyTiming: true, default).AsTask());
+        Assert.That(
+            () => cmap.GetUInt64("totem.token"),
+            isOfStatistics ? Throws.InstanceOf<QuorumException>() : Throws.InstanceOf<ObjectDisposedException>());
+    }
+
+    // Without the success each next attempt would have to wait for a pause.
+    [Test]
+    public async Task Reading_that_succeeds_ends_the_error()
+    {
+        int attempts = 0;
+        using DaemonRecords records = new(At(1), Wait.Bound, (options, map, token) => ++attempts == 1
+            ? throw new QuorumConnectException(CorosyncError.TryAgain, Ipc.Errno.EAGAIN, Ipc.IpcStage.Connect, "No.")
+            : CmapConnection.ConnectAsync(options, map, token));
+        while ((await Task.WhenAny(records.ReadStallAsync(default).AsTask())).Exception is not null)
+        {
+            _ = await Wait.BeforeAskingAgainAsync();
+        }
+
+        for (int again = 0; again < 5; again++)
+        {
+            records.Dispose();
+            Assert.That(await records.ReadStallAsync(default), Is.Not.Null);
+        }
+    }
+
+    [Test]
+    public async Task Daemon_that_is_asked_with_model_V0_is_known_to_keep_a_record_of_stalls()
+    {
+        using MonitorIdentity identity = MonitorIdentity.Take(Name);
+        QuorumConnectionOptions connection = At(1);
+        QuorumMonitorOptions options = new()
+        {
+            Identity = identity,
+            MaxStaleness = Wait.Bound,
+            Connection = connection with { Model = QuorumModel.V0 },
+        };
+        ConcurrentQueue<Activity> spans = [];
+        using ActivityListener listener = new()
+        {
+            ShouldListenTo = static source => source.Name == QuorumTelemetry.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await using IMonitorConnection monitor = await MonitorConnection.ConnectAsync(options, Time, default);
+        Assert.That(await monitor.ReadStallAsync(default), Is.Not.Null);
+        Assert.That(spans.Select(static span => span.GetTagItem("server.address")), Has.Member(Nodes[1].Endpoint));
+    }
+
+    [Test]
+    public async Task Votes_are_not_read_between_a_node_list_and_its_quorum()
+    {
+        using CancellationTokenSource stop = new();
+        ConcurrentQueue<ServiceReading> readings = [];
+        Task running = new VotesFollower(new() { Connection = At(1) }, Time, readings.Enqueue).RunAsync(stop.Token);
+        await PassUntilAsync(() => !readings.IsEmpty, "the first votes");
+        RingId? ring = ((VotesReading)readings.First()).Ring;
+        Assert.That(ring, Is.Not.Null);
+
+        int answers = 0;
+        Drops = static (service, id) => (service, id) == ("votequorum", VoteQuorumChangedEvent.Id);
+        Nodes.Cluster.Leave(3);
+        Refuses = (_, _) =>
+        {
+            answers++;
+            return null;
+        };
+        await PassUntilAsync(() => answers > 2, "more questions");
+        await stop.CancelAsync();
+        await Wait.ForAsync(running);
+        Assert.That(readings.Cast<VotesReading>().Select(static one => one.Ring), Has.All.EqualTo(ring));
+    }
+
+    [Test]
+    public async Task Shorter_interval_of_a_lease_counts_at_once()
+    {
+        await using QuorumConnection daemon = await QuorumConnection.ConnectAsync(At(1));
+        await using LeaseGroups.User user = new LeaseGroups().Use(daemon, At(1), Time);
+        TimeSpan day = TimeSpan.FromDays(1);
+        await Wait.UntilAsync(() => user.Follow(day).Proof is not null, "the first proof");
+        await TimerAsync(day.TotalSeconds);
+        _ = user.Follow(TimeSpan.FromSeconds(3));
+        await TimerAsync(3);
+    }
+
+    [Test]
+    public async Task Lease_group_that_is_joined_has_no_error_before_its_first_proof()
+    {
+        Refuses = static (service, _) => service == "cpg" ? CorosyncError.Access : null;
+        await using QuorumConnection daemon = await QuorumConnection.ConnectAsync(At(1));
+        await using LeaseGroups.User user = new LeaseGroups().Use(daemon, At(1), Time);
+        TimeSpan day = TimeSpan.FromDays(1);
+        await Wait.UntilAsync(() => user.Follow(day).Error is not null, "the error");
+
+        (Refuses, Drops) = (null, static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id));
+        await PassUntilAsync(() => user.Follow(day).Error is null, "the end of the error");
+        Assert.That(user.Follow(day).Proof, Is.Null);
+    }
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics.Metrics;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+public sealed class MonitorCoreTests
+{
+    // Other threads cancel the tokens, so a missing wait shows only in some rounds.
+    private const int Rounds = 200;
+
+    private static readonly RingId Ring = new(new NodeId(1), 9);
+
+    private SuspendableTimeProvider _time = null!;
+    private MonitorIdentity _identity = null!;
+
+    [SetUp]
+    public void Create() => (_time, _identity) = (new(), MonitorIdentity.Take(Guid.NewGuid().ToString("N")));
+
+    [TearDown]
+    public void End() => _identity.Dispose();
+
+    [Test]
+    public void Tokens_are_cancelled_when_a_reader_sees_the_loss_or_the_monitor_is_disposed([Values] bool isDisposed)
+    {
+        for (int round = 0; round < Rounds; round++)
+        {
+            using MonitorCore core = Quorate(static _ => { });
+            QuoratePeriod period = core.Period!;
+            if (isDisposed)
+            {
+                core.Dispose();
+            }
+            else
+            {
+                core.Suspect();
+                _ = core.Current;
+            }
+
+            Assert.That(AreCancelled(period));
+        }
+    }
+
+    [Test]
+    public async Task Tokens_are_cancelled_when_a_handler_is_told_of_the_loss()
+    {
+        for (int round = 0; round < Rounds; round++)
+        {
+            QuoratePeriod? period = null;
+            TaskCompletionSource<bool> told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            using MonitorCore core = Quorate(now =>
+                _ = now.UnknownReason == QuorumUnknownReason.Stale && told.TrySetResult(AreCancelled(period!)));
+            period = core.Period;
+            core.Suspect();
+            Assert.That(await Wait.ForAsync(told.Task));
+        }
+    }
+
+    // The process was suspended, and its timers have not run yet.
+    [Test]
+    public async Task Yes_that_has_become_old_is_not_seen([Values] bool isWatched)
+    {
+        using MonitorCore core = Quorate(static _ => { });
+        QuoratePeriod period = core.Period!;
+        _time.Jump(TimeSpan.FromMinutes(1));
+        Assert.That(isWatched ? (await core.WatchAsync(default).FirstAsync()).IsQuorate : period.Lasts, Is.False);
+    }
+
+    [Test]
+    public async Task Listener_of_metrics_does_not_run_on_the_thread_of_the_expiry()
+    {
+        using MonitorCore core = Quorate(static _ => { });
+        TaskCompletionSource<bool> counted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using MeterListener listener = new();
+        listener.InstrumentPublished = static (instrument, self) => self.EnableMeasurementEvents(instrument);
+        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) =>
+        {
+            if (instrument.Name == "quorum.monitor.transitions" && Equals(tags[0].Value, _identity.Name))
+            {
+                _ = counted.TrySetResult(Thread.CurrentThread.IsThreadPoolThread);
+            }
+        });
+        listener.Start();
+
+        _time.Jump(TimeSpan.FromMinutes(1));
+        await OwnThread.Run(() => core.Expire(countElsewhere: true));
+        Assert.That(await Wait.ForAsync(counted.Task));
+    }
+
+    private static bool AreCancelled(QuoratePeriod period) =>
+        period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested;
+
+    private MonitorCore Quorate(Action<QuorumSnapshot> changed)
+    {
+        MonitorCore core = new(new() { Assurance = QuorumAssurance.None, Identity = _identity }, _time, changed);
+        core.Started();
+        core.Connected(_time.Now(), null);
+        core.Notified(new QuorumChanged(true, Ring, LeaseScene.All), _time.Now());
+        _ = core.Answered(true, _time.Now(), core.Facts.Notifications, null, null);
+        return core;
+    }
+}

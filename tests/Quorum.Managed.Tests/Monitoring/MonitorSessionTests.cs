@@ -1,0 +1,133 @@
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+// What a monitor reads beside its questions, and in which order.
+public sealed class MonitorSessionTests
+{
+    private static readonly RingId Ring = new(new NodeId(1), 9);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+
+    private SuspendableTimeProvider _time = null!;
+    private FakeDaemon _daemon = null!;
+
+    [SetUp]
+    public void Create()
+    {
+        _time = new SuspendableTimeProvider();
+        _daemon = new FakeDaemon { Timing = LeaseScene.TimingOf(3000, 3600, 700), Token = new(1, 1, 1, 1) };
+        _daemon.Say(true, Ring, LeaseScene.All);
+    }
+
+    [Test]
+    public async Task First_yes_has_the_votes_also_if_nothing_must_be_proved()
+    {
+        TaskCompletionSource listed = new();
+        _daemon.VotesListed = listed.Task;
+        await using QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await Wait.UntilAsync(() => _daemon.VoteReadings > 0, "the reading of the votes");
+        Assert.That(_daemon.Answers, Is.Zero);
+
+        listed.SetResult();
+        Assert.That((await Wait.ForAsync(monitor.WaitForQuorumAsync())).IsExclusive, Is.True);
+        Assert.That(((IQuoratePeriods)monitor).Period?.Period.IsSimulated, Is.True);
+    }
+
+    [Test]
+    public async Task Configuration_is_never_read_twice_at_once(
+        [Values(QuorumAssurance.Live, QuorumAssurance.Leased)] QuorumAssurance assurance)
+    {
+        await using QuorumMonitor monitor = Start(assurance);
+        await BeginLongReadingAsync();
+        int readings = 0;
+        _daemon.Reads = () => readings++;
+
+        // After this silence the next yes must be proved.
+        _time.Jump(TimeSpan.FromSeconds(1));
+        await PassAsync(rounds: 10);
+        Assert.That(readings, Is.Zero);
+    }
+
+    [Test]
+    public async Task Connection_is_not_disposed_while_it_is_read([Values] bool isBesideQuestions)
+    {
+        TaskCompletionSource cancelled = new();
+        _daemon.Cancelled = cancelled.Task;
+        _daemon.VotesListed = isBesideQuestions ? Task.CompletedTask : new TaskCompletionSource().Task;
+        QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await (isBesideQuestions
+            ? BeginLongReadingAsync()
+            : Wait.UntilAsync(() => _daemon.VoteReadings > 0, "the reading of the votes"));
+
+        Task disposing = monitor.DisposeAsync().AsTask();
+        Quiet.For(Step);
+        Assert.That(disposing.IsCompleted, Is.False);
+        cancelled.SetResult();
+        await Wait.ForAsync(disposing);
+    }
+
+    [Test]
+    public async Task Unexpected_error_of_a_reading_beside_the_questions_ends_the_connection()
+    {
+        await using QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the first yes");
+        _daemon.TimingError = new FormatException("Unexpected.");
+        _daemon.Say(true, Ring, LeaseScene.All);
+        await PassUntilAsync(() => _daemon.Connects > 1, "the next connection");
+    }
+
+    [Test]
+    public async Task Lease_whose_timeouts_or_counters_fail_keeps_its_connection([Values] bool areCounters)
+    {
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Leased);
+        await PassUntilAsync(() => _daemon.Answers > 3, "some answers");
+        (_daemon.TokenError, _daemon.Timing) = areCounters ? (new IOException("Late."), _daemon.Timing) : default;
+        _daemon.Say(true, Ring, LeaseScene.All);
+
+        int answers = _daemon.Answers;
+        await PassUntilAsync(() => _daemon.Answers > answers + 5, "more answers");
+        Assert.That(_daemon.Connects, Is.EqualTo(1));
+    }
+
+    // By time alone the doubt would last for hours.
+    [Test]
+    public async Task Ring_that_is_reported_after_a_stall_ends_the_doubt()
+    {
+        _daemon.Timing = LeaseScene.TimingOf(10_000_000, 12_000_000, 700);
+        _daemon.Asked = () => _daemon.Token = _daemon.Token!.Value with { Received = (ulong)_daemon.Answers };
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Live);
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the first yes");
+
+        _time.Jump(TimeSpan.FromSeconds(10));
+        _daemon.Stall = new StallRecord(_time.GetUtcNow(), TimeSpan.FromSeconds(10));
+        await PassUntilAsync(() => monitor.Current.Error?.Message.Contains("stalled") == true, "the doubt");
+        _daemon.Say(true, Ring with { Sequence = 13 }, LeaseScene.All);
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the next yes");
+    }
+
+    private QuorumMonitor Start(QuorumAssurance assurance)
+    {
+        QuorumMonitor monitor = new(new() { Assurance = assurance }, _time, _daemon.ConnectAsync);
+        monitor.Start();
+        return monitor;
+    }
+
+    // A notification that arrives during a question has the votes read after the answer, beside the next questions.
+    private async Task BeginLongReadingAsync()
+    {
+        await PassUntilAsync(() => _daemon.Answers > 5, "some answers");
+        int readings = int.MaxValue;
+        _daemon.Asked = () =>
+        {
+            (_daemon.Asked, _daemon.VotesListed) = (null, new TaskCompletionSource().Task);
+            readings = _daemon.VoteReadings;
+            _daemon.Say(true, Ring, LeaseScene.All);
+        };
+        await PassUntilAsync(() => _daemon.VoteReadings > readings, "the reading of the votes");
+    }
+
+    private Task PassAsync(int rounds) => PassUntilAsync(() => --rounds == 0, "some time");
+
+    private Task PassUntilAsync(Func<bool> condition, string what) => _time.PassUntilAsync(Step, condition, what);
+}

@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+public sealed class ServiceFollowerTests
+{
+    private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
+    private SuspendableTimeProvider _time = null!;
+    private ConcurrentQueue<ServiceReading> _readings = null!;
+    private CancellationTokenSource _stop = null!;
+    private Follower _follower = null!;
+    private Task _running = null!;
+
+    private enum News
+    {
+        Other,
+        Change,
+        NewRing,
+    }
+
+    [SetUp]
+    public void Create()
+    {
+        (_time, _readings, _stop) = (new(), [], new());
+        _follower = new Follower(_time, _readings.Enqueue);
+    }
+
+    [TearDown]
+    public async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        await Wait.ForAsync(_running);
+        _stop.Dispose();
+        Assert.That(_follower.IsListening, Is.False);
+    }
+
+    [Test]
+    public async Task Service_is_read_a_moment_after_the_first_notification_that_matters()
+    {
+        await StartAsync();
+        await TellAsync(News.Other);
+        Assert.That(_time.IsArmed(QuietTime, QuietTime), Is.False);
+
+        await TellAsync(News.Change);
+        _time.Advance(QuietTime / 2);
+        await TellAsync(News.Change);
+        _time.Advance(QuietTime / 2);
+        await Wait.UntilAsync(() => _readings.Count == 2, "the second reading");
+    }
+
+    [TestCase(false, 1)]
+    [TestCase(true, 0)]
+    public async Task Reading_is_void_if_a_new_ring_is_reported_while_it_is_made(bool isNewRing, int readings)
+    {
+        _follower.Reading = () => _follower.Tell(isNewRing ? News.NewRing : News.Other);
+        await StartAsync();
+        Assert.That(_readings, Has.Count.EqualTo(readings));
+    }
+
+    [Test]
+    public async Task Ring_that_was_noted_before_does_not_void_a_reading()
+    {
+        _follower.Tell(News.NewRing);
+        await StartAsync();
+        Assert.That(_readings, Has.Count.EqualTo(1));
+    }
+
+    // The first reading is due at once, and the next one after a pause.
+    [Test]
+    public async Task Flood_of_notifications_holds_up_no_reading_and_is_not_held_up()
+    {
+        List<int> notedBefore = [];
+        _follower.Reading = () => notedBefore.Add(_follower.Noted);
+        for (int i = 0; i < 1000; i++)
+        {
+            _follower.Tell(News.Other);
+        }
+
+        await StartAsync();
+        await Wait.UntilAsync(() => _follower.Noted == 1000, "all notifications");
+        Assert.That(notedBefore, Is.EqualTo((int[])[64]));
+    }
+
+    private async Task StartAsync()
+    {
+        _running = Task.Run(() => _follower.RunAsync(_stop.Token));
+        await Wait.UntilAsync(() => _time.IsArmed(LongestPause, LongestPause), "the pause after the first reading");
+    }
+
+    // When a second one has been noted, the follower has acted on the first.
+    private async Task TellAsync(News news)
+    {
+        int noted = _follower.Noted + 2;
+        _follower.Tell(news);
+        _follower.Tell(News.Other);
+        await Wait.UntilAsync(() => _follower.Noted == noted, "the notification");
+    }
+
+    private sealed class Follower(TimeProvider time, Action<ServiceReading> onRead)
+        : ServiceFollower<Stream, News>(ClusterPartKind.Configuration, new QuorumMonitorOptions(), time, onRead)
+    {
+        // A notification has arrived when Tell returns.
+        private readonly Channel<News> _news =
+            Channel.CreateUnbounded<News>(new() { AllowSynchronousContinuations = true });
+
+        public Action? Reading { get; set; }
+
+        public int Noted { get; private set; }
+
+        public bool IsListening { get; private set; }
+
+        protected override TimeSpan Quiet => QuietTime;
+
+        public void Tell(News news) => _ = _news.Writer.TryWrite(news);
+
+        protected override ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken) => new(Stream.Null);
+
+        protected override ValueTask TrackAsync(Stream connection, CancellationToken cancellationToken) => default;
+
+        protected override async IAsyncEnumerable<News> NotificationsOf(
+            Stream connection, [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            IsListening = true;
+            try
+            {
+                while (true)
+                {
+                    yield return await _news.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                }
+            }
+            finally
+            {
+                await Task.Delay(10, CancellationToken.None).ConfigureAwait(false);
+                IsListening = false;
+            }
+        }
+
+        protected override bool Note(News notification)
+        {
+            Noted++;
+            return notification == News.Change;
+        }
+
+        protected override bool Outdates(News notification) => notification == News.NewRing;
+
+        protected override ValueTask<ServiceReading?> ReadAsync(
+            Stream connection, DateTimeOffset now, CancellationToken cancellationToken)
+        {
+            Reading?.Invoke();
+            return new(new NamesReading(new ClusterPart(ClusterPartKind.Configuration, now, null), null));
+        }
+
+        protected override ServiceReading Missing(ClusterPart part) => new NamesReading(part, null);
+    }
+}
