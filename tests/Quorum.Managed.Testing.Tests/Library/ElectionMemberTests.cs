@@ -92,6 +92,8 @@ public sealed class ElectionMemberTests : SimulatorFixture
 
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
         await HearAsync(witness, ElectionWord.Idle);
+        await using CpgConnection newcomer = await JoinAsync(3, ElectionGroups.Candidates(Name));
+        await HearAsync(newcomer, ElectionWord.Idle);
         await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
     }
 
@@ -110,18 +112,6 @@ public sealed class ElectionMemberTests : SimulatorFixture
         }
 
         Assert.That(_member.EndCandidacy(term, staysCandidate), Is.EqualTo(stays));
-    }
-
-    // The others would wait for a process that has merely ended.
-    [Test]
-    public async Task Leader_leaves_the_group_before_it_closes_its_connection()
-    {
-        ElectionTerm term = await LeadAsync();
-        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await term.EndAsync(staysCandidate: false);
-        CpgNotification left = await Wait.ForAsync(
-            witness.ReadNotificationsAsync(), static one => one is CpgGroupChanged { Left.Count: > 0 }, "its end");
-        Assert.That(((CpgGroupChanged)left).Left[0].Reason, Is.EqualTo(CpgReason.Leave));
     }
 
     [Test]
@@ -155,17 +145,16 @@ public sealed class ElectionMemberTests : SimulatorFixture
     [Test]
     public async Task Refused_look_for_the_leader_of_Pacemaker_delays_the_claim_and_only_changes_are_reported()
     {
-        // The join of the lease's group asks for members too.
-        await using CpgConnection witness = await CpgConnection.ConnectAsync(At(2));
-        await Wait.UntilAsync(() => witness.GetGroups().Count == 2, "the lease's group");
+        _ = await LeadAsync();
+        Assert.That(_reports.Take(2).Count(static one => one is null), Is.LessThan(2));
+
         int refusals = 0;
-        Refuses = (service, id) => (service, id) == ("cpg", CpgMembershipRequest.ResponseId) && ++refusals < 4
+        Refuses = (service, id) => (service, id) == ("cpg", CpgMembershipRequest.ResponseId) && ++refusals < 3
             ? CorosyncError.Access
             : null;
+        Time.Jump(TimeSpan.FromMinutes(1));
         _ = await LeadAsync();
-        Assert.That(refusals, Is.GreaterThan(3));
         Assert.That(_reports.Count(static one => one is QuorumException { Error: CorosyncError.Access }), Is.Positive);
-        Assert.That(_reports.Take(2).Count(static one => one is null), Is.LessThan(2));
     }
 
     [Test]

@@ -133,4 +133,28 @@ public sealed class MonitorReadingTests : SimulatorFixture
         await PassUntilAsync(() => user.Follow(day).Error is null, "the end of the error");
         Assert.That(user.Follow(day).Proof, Is.Null);
     }
+
+    [Test]
+    public async Task Stranger_in_the_group_of_a_lease_costs_no_connection_while_messages_come_back()
+    {
+        await using CpgConnection own = await JoinAsync(1, Name);
+        await using CpgConnection stranger = await JoinAsync(2, Name);
+        PairSender sender = new(own, Time);
+        TimeSpan interval = TimeSpan.FromSeconds(1);
+        Moment first = await ProveAsync();
+        Time.Advance(interval);
+        Assert.That(await ProveAsync() - first, Is.EqualTo(interval));
+
+        async Task<Moment> ProveAsync()
+        {
+            using CancellationTokenSource limit = new(Wait.Bound);
+            RingProof? proof = null;
+            while (proof is null)
+            {
+                proof = await sender.StepAsync(interval, new TaskCompletionSource().Task, limit.Token);
+            }
+
+            return proof.Value.Start;
+        }
+    }
 }

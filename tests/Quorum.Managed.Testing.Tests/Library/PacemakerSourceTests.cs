@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
@@ -79,6 +80,23 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         CpgConnection closed = await CpgConnection.ConnectAsync(At(1));
         await closed.DisposeAsync();
         Assert.That(new[] { overSockets, closed }.Select(LeaderSources.PresenceIn), Has.All.Null);
+    }
+
+    [Test]
+    public async Task Term_is_lost_when_only_the_connection_of_its_group_ends()
+    {
+        ILeaderTerm term = await LeadAsync();
+        SafeHandle? first = term.Presence;
+        lock (Nodes.Cluster.Mutex)
+        {
+            // An event that is too short for its kind.
+            Nodes.Cluster.Services.OfType<CpgService>().First()
+                .Deliver(Key, new StatusResponse(CpgMessageEvent.Id, CorosyncError.Ok).WriteTo);
+        }
+
+        await Wait.UntilAsync(() => term.IsLost, "the loss");
+        await PassUntilAsync(() => term.Presence is { } next && next != first, "the next join");
+        await term.EndAsync(staysCandidate: false);
     }
 
     private Task<ILeaderTerm> LeadAsync()

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
@@ -219,6 +220,29 @@ public sealed class PeriodWorkTests
     public void Step_that_is_cancelled_throws_although_there_is_time_for_it() =>
         Assert.CatchAsync<OperationCanceledException>(() => StepTime.WaitAsync(
             Second, static () => 2 * Second, static () => null, TimeProvider.System, new(canceled: true)));
+
+    [Test]
+    public void Token_of_old_work_is_collected_if_nothing_holds_it()
+    {
+        FinishedWork finished = new();
+        WeakReference oldest = KeepOne(finished);
+        for (int i = 0; i < 1000; i++)
+        {
+            _ = KeepOne(finished);
+        }
+
+        GC.Collect();
+        Assert.That(oldest.IsAlive, Is.False);
+        GC.KeepAlive(finished);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference KeepOne(FinishedWork finished)
+        {
+            CancellationTokenSource source = new();
+            finished.Keep(source, null);
+            return new WeakReference(source);
+        }
+    }
 
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
         new(work, Second, stopsInTime: false, time, null) { Owner = time };

@@ -90,6 +90,24 @@ public sealed class DaemonRecordsTests
         }
     }
 
+    [Test]
+    public async Task Attempts_that_time_out_get_pauses()
+    {
+        int attempts = 0;
+        using DaemonRecords records = new(new CorosyncConnectionOptions(), Wait.Bound, (_, _, _) =>
+        {
+            attempts++;
+            throw new QuorumException(CorosyncError.Timeout, Errno.ETIMEDOUT, IpcStage.Request, "Late.");
+        });
+        for (int i = 0; i < 200; i++)
+        {
+            Task reading = records.ReadStallAsync(CancellationToken.None).AsTask();
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Assert.That(attempts, Is.InRange(1, 100));
+    }
+
     private static QuorumConnectException Failure(int errno) =>
         new(Errno.ToCorosyncError(errno), errno, IpcStage.Connect, "No.");
 

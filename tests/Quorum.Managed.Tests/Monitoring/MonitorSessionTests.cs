@@ -11,6 +11,7 @@ public sealed class MonitorSessionTests
 
     private SuspendableTimeProvider _time = null!;
     private FakeDaemon _daemon = null!;
+    private int _laterReadings;
 
     [SetUp]
     public void Create()
@@ -40,13 +41,11 @@ public sealed class MonitorSessionTests
     {
         await using QuorumMonitor monitor = Start(assurance);
         await BeginLongReadingAsync();
-        int readings = 0;
-        _daemon.Reads = () => readings++;
 
         // After this silence the next yes must be proved.
         _time.Jump(TimeSpan.FromSeconds(1));
         await PassAsync(rounds: 10);
-        Assert.That(readings, Is.Zero);
+        Assert.That(_laterReadings, Is.EqualTo(1));
     }
 
     [Test]
@@ -117,14 +116,14 @@ public sealed class MonitorSessionTests
     private async Task BeginLongReadingAsync()
     {
         await PassUntilAsync(() => _daemon.Answers > 5, "some answers");
-        int readings = int.MaxValue;
+        _laterReadings = 0;
         _daemon.Asked = () =>
         {
             (_daemon.Asked, _daemon.VotesListed) = (null, new TaskCompletionSource().Task);
-            readings = _daemon.VoteReadings;
+            _daemon.Reads = () => _laterReadings++;
             _daemon.Say(true, Ring, LeaseScene.All);
         };
-        await PassUntilAsync(() => _daemon.VoteReadings > readings, "the reading of the votes");
+        await PassUntilAsync(() => _laterReadings > 0, "the reading of the votes");
     }
 
     private Task PassAsync(int rounds) => PassUntilAsync(() => --rounds == 0, "some time");

@@ -117,10 +117,17 @@ public sealed class SingleQuestionTests
         daemon.Say(true, Ring, All);
         using MonitorIdentity identity = MonitorIdentity.Take("quorum");
         SuspendableTimeProvider time = new();
-        QuorumMonitorOptions options =
-            new() { Identity = identity, MaxStaleness = TimeSpan.FromHours(1), RecoverySettleTime = 2 * TimeForProof };
-        using MonitorCore core = new(options with { ProbeInterval = TimeForProof / 4 }, time, static _ => { });
-        Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
+        daemon.Timing = LeaseScene.TimingOf(3_000_000, 3_600_000, 700);
+        QuorumMonitorOptions options = new() { Identity = identity, MaxStaleness = TimeSpan.FromHours(1) };
+        using MonitorCore core = new(options, time, static _ => { });
+
+        // The first proof is of no use, because a notification overtakes it.
+        daemon.Reads = () =>
+        {
+            daemon.Reads = null;
+            daemon.Say(true, Ring, All);
+        };
+        Task<SingleAnswer> asking = new SingleQuestion(core, TimeSpan.Zero)
             .AskAsync(await daemon.ConnectAsync(options, time, default), CancellationToken.None);
         await time.PassUntilAsync(TimeForProof / 4, () => asking.IsCompleted, "the answer");
         Assert.That((await asking).Snapshot.IsQuorate);
