@@ -379,6 +379,11 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             return false;
         }
+        catch (InvalidOperationException e) when (e is not ObjectDisposedException)
+        {
+            // This process is leaving the group. If its connection ended now, the others would wait as for a crash.
+            return false;
+        }
     }
 
     // Why this process may not claim the lead now; null if it may.

@@ -114,6 +114,25 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(_member.EndCandidacy(term, staysCandidate), Is.EqualTo(stays));
     }
 
+    // The others would wait for a process that has merely ended.
+    [Test]
+    public async Task Leader_leaves_the_group_although_a_message_of_its_own_still_waits()
+    {
+        ElectionTerm term = await LeadAsync();
+        IDisposable busy = Nodes[1].Inject(SimulatorFault.FlowControl());
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await TimerAsync(1);
+        Quiet.For(Second / 5);
+        Task ending = term.EndAsync(staysCandidate: false).AsTask();
+        Quiet.For(Second / 5);
+        busy.Dispose();
+
+        CpgNotification left = await Wait.ForAsync(
+            witness.ReadNotificationsAsync(), static one => one is CpgGroupChanged { Left.Count: > 0 }, "its end");
+        Assert.That(((CpgGroupChanged)left).Left[0].Reason, Is.EqualTo(CpgReason.Leave));
+        await Wait.ForAsync(ending);
+    }
+
     [Test]
     public async Task Candidate_is_told_why_its_connection_has_ended_and_can_still_leave()
     {
