@@ -74,20 +74,29 @@ internal static class Draw
         {
             Change next = Chance.Of(possible);
             possible.Remove(next);
-            if (!drawn.Exists(next.Overlaps) && Compiles(library, next))
+            if (Compiles(library, next))
             {
                 drawn.Add(next with { Number = drawn.Count + 1 });
                 Console.WriteLine(drawn[^1]);
             }
         }
 
-        foreach (IGrouping<SyntaxTree, Change> file in drawn.GroupBy(static change => change.Node.SyntaxTree))
+        ILookup<SyntaxNode, Change> changes = drawn.ToLookup(static change => change.Node);
+        foreach (SyntaxTree file in drawn.Select(static change => change.Node.SyntaxTree).Distinct())
         {
-            IEnumerable<TextChange> edits = file.Select(static change => change.Edit).OrderBy(static edit => edit.Span);
-            File.WriteAllText(file.Key.FilePath, $"#pragma warning disable\n{file.Key.GetText().WithChanges(edits)}");
+            File.WriteAllText(file.FilePath, $"#pragma warning disable\n{TextOf(file.GetRoot(), changes)}\n");
         }
 
         File.WriteAllText($"{src}/Quorum.Managed/DrawnChange.cs", $"#pragma warning disable\n{Switch}");
+    }
+
+    // The text of a node with its own changes, and those of the nodes within it.
+    private static string TextOf(SyntaxNode node, ILookup<SyntaxNode, Change> changes)
+    {
+        IEnumerable<TextChange> inner = node.ChildNodes().Where(static child => !child.Span.IsEmpty).Select(child =>
+            new TextChange(new TextSpan(child.SpanStart - node.SpanStart, child.Span.Length), TextOf(child, changes)));
+        string text = SourceText.From(node.ToString()).WithChanges(inner).ToString();
+        return changes[node].Aggregate(text, static (same, change) => change.Around(same));
     }
 
     // The value of a static field is computed before any switch is set.
@@ -99,7 +108,7 @@ internal static class Draw
         if (node is ExpressionStatementSyntax or ReturnStatementSyntax { Expression: null } or ContinueStatementSyntax
             or ThrowStatementSyntax)
         {
-            yield return new Change(node, "removed", $"if (!SWITCH) {{ {node} }}");
+            yield return new Change(node, "removed", "if (!SWITCH) { SAME }");
         }
 
         ExpressionSyntax? condition = node switch
@@ -113,7 +122,7 @@ internal static class Draw
         };
         if (condition is not (null or LiteralExpressionSyntax))
         {
-            yield return new Change(condition, "inverted", $"(({condition}) != SWITCH)");
+            yield return new Change(condition, "inverted", "((SAME) != SWITCH)");
         }
 
         if (node is not BinaryExpressionSyntax binary
@@ -125,10 +134,10 @@ internal static class Draw
         yield return new Change(
             node,
             $"{binary.OperatorToken.Text} becomes {other}",
-            $"(SWITCH ? ({binary.Left}) {other} ({binary.Right}) : {binary})");
+            $"(SWITCH ? ({binary.Left}) {other} ({binary.Right}) : SAME)");
         foreach (ExpressionSyntax part in other is "&&" or "||" ? new[] { binary.Left, binary.Right } : [])
         {
-            string text = other == "||" ? $"(SWITCH || ({part}))" : $"(!SWITCH && ({part}))";
+            string text = other == "||" ? "(SWITCH || (SAME))" : "(!SWITCH && (SAME))";
             yield return new Change(part, "dropped", text);
         }
     }
@@ -136,21 +145,24 @@ internal static class Draw
     private static bool Compiles(CSharpCompilation library, Change change)
     {
         SyntaxTree tree = change.Node.SyntaxTree;
-        SyntaxTree changed = tree.WithChangedText(tree.GetText().WithChanges(change.Edit));
-        return ErrorsIn(library.ReplaceSyntaxTree(tree, changed), changed) <= ErrorsIn(library, tree);
+        TextChange edit = new(change.Node.Span, change.Around(change.Node.ToString()));
+        SyntaxTree changed = tree.WithChangedText(tree.GetText().WithChanges(edit));
+        TextSpan member = change.Node.Ancestors().OfType<MemberDeclarationSyntax>().First().Span;
+        TextSpan longer = new(member.Start, member.Length + changed.Length - tree.Length);
+        return ErrorsIn(library.ReplaceSyntaxTree(tree, changed), changed, longer) <= ErrorsIn(library, tree, member);
 
         // Some are there anyway, because no source generator runs.
-        static int ErrorsIn(CSharpCompilation compilation, SyntaxTree file) => compilation.GetSemanticModel(file)
-            .GetDiagnostics().Count(static diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
+        static int ErrorsIn(CSharpCompilation compilation, SyntaxTree file, TextSpan span) =>
+            compilation.GetSemanticModel(file).GetMethodBodyDiagnostics(span)
+                .Count(static diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
     }
 
+    // In Text, SAME stands for the code as it is without this change.
     private sealed record Change(SyntaxNode Node, string Kind, string Text, int Number = 0)
     {
-        public TextChange Edit => new(
-            Node.Span, Text.Replace("SWITCH", $"Simulation.Tests.Planted.IsDrawn({Number})", StringComparison.Ordinal));
-
-        public bool Overlaps(Change other) =>
-            other.Node.SyntaxTree == Node.SyntaxTree && other.Node.Span.OverlapsWith(Node.Span);
+        public string Around(string same) => Text
+            .Replace("SWITCH", $"Simulation.Tests.Planted.IsDrawn({Number})", StringComparison.Ordinal)
+            .Replace("SAME", same, StringComparison.Ordinal);
 
         public override string ToString()
         {

@@ -9,7 +9,7 @@ internal static partial class Planted
     // A fault counts as found if one of the seeds from 1 to this finds it.
     public const int Seeds = 200;
 
-    public const int MostDrawn = 1000;
+    public const int MostDrawn = 4000;
 
     // The one that is switched on: a name of faults.txt, or the number of a drawn change. Empty for none.
     public static string Fault

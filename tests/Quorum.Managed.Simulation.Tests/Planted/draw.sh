@@ -2,7 +2,8 @@
 # Measures what the simulation finds: draws small changes of Monitoring, Acting and Leadership at random, and runs each
 # until the first of 200 seeds finds it. It works on a copy of the repository in DIRECTORY, which must not exist.
 #
-#   draw.sh SEED COUNT DIRECTORY    DIRECTORY/changes.txt lists the changes, and found.txt what became of each
+#   draw.sh SEED COUNT DIRECTORY    DIRECTORY/changes.txt lists the changes, and found.txt what became of each.
+#                                   A COUNT of 4000 takes all changes, and one to two hours
 #   draw.sh --unit DIRECTORY N...   runs the unit tests with each of these changes. 0 is no change
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -53,6 +54,6 @@ elif [[ $# == 3 && $1 == [0-9]* && $2 == [1-9]* ]]; then
     build "$simulation"
     dotnet "$program" --drawn "$2" | tee found.txt
 else
-    sed -n '2,6s/^# \?//p' "$0" >&2
+    sed -n '2,7s/^# \?//p' "$0" >&2
     exit 2
 fi

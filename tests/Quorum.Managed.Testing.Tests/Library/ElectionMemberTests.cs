@@ -201,11 +201,29 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await PassUntilAsync(() => !member.IsRunning, "the end of the member");
     }
 
-    private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
-        Wait.ForAsync(
+    [Test]
+    public async Task Candidate_claims_nothing_while_Pacemaker_has_a_leader()
+    {
+        await using CpgConnection named = await JoinAsync(2, ElectionGroups.NamedByPacemaker(Name));
+        await using CpgConnection witness = await JoinAsync(3, ElectionGroups.Candidates(Name));
+        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        await PassUntilAsync(
+            () => _reports.Any(static one => one?.Message.Contains("has chosen") == true), "the reason");
+        await _member.DisposeAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+
+        CpgNotification next = await Wait.ForAsync(
             witness.ReadNotificationsAsync(),
-            one => one is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Word == word && --times == 0,
-            $"the message {word}");
+            static one => one is CpgGroupChanged { Left.Count: > 0 } || Says(one, ElectionWord.Claim),
+            "its claim or its end");
+        Assert.That(next, Is.InstanceOf<CpgGroupChanged>());
+    }
+
+    private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
+        Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, word) && --times == 0, $"the message {word}");
+
+    private static bool Says(CpgNotification notification, ElectionWord word) =>
+        notification is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Word == word;
 
     private bool IsRenewed(ElectionTerm term) => term.RenewEnd() - Time.Now() == ElectionRule.Longest;
 

@@ -157,4 +157,20 @@ public sealed class MonitorReadingTests : SimulatorFixture
             return proof.Value.Start;
         }
     }
+
+    [Test]
+    public async Task Shorter_interval_of_a_lease_ends_with_its_monitor()
+    {
+        await using QuorumConnection daemon = await QuorumConnection.ConnectAsync(At(1));
+        LeaseGroups groups = new();
+        await using LeaseGroups.User staying = groups.Use(daemon, At(1), Time);
+        await using (LeaseGroups.User leaving = groups.Use(daemon, At(1), Time))
+        {
+            _ = leaving.Follow(TimeSpan.FromSeconds(3));
+            await Wait.UntilAsync(() => staying.Follow(TimeSpan.FromDays(1)).Proof is not null, "the first proof");
+            await TimerAsync(3);
+        }
+
+        await TimerAsync(TimeSpan.FromDays(1).TotalSeconds);
+    }
 }

@@ -211,6 +211,15 @@ public sealed class ElectionStepTests
         Assert.That(Step(7.5)?.Word, Is.EqualTo(ElectionWord.Claim));
     }
 
+    // Its claim is still under way, and others would take that word for the end of it.
+    [Test]
+    public void Candidate_does_not_tell_a_newcomer_that_it_is_idle_while_it_claims()
+    {
+        _ = Step(3);
+        _rule.GroupChanged(new([Self, Other], [Other], []), Self, At(3));
+        Assert.That(Step(3), Is.Null);
+    }
+
     private static Moment At(double seconds) => new Moment(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);
 
     private ElectionMessage? Step(double seconds) =>

@@ -34,6 +34,10 @@ public sealed class SharedTermsTests
         SharedTerm term = await EnterAsync(10);
         _terms.Refuse(term, highestSeen: 10);
         Assert.That(term.OthersMayAct);
+
+        term.Leave();
+        _ = await EnterAsync(20);
+        Assert.That(_source.TokenAbove, Is.EqualTo(10));
     }
 
     // The callbacks of a loss run on another thread.

@@ -87,6 +87,14 @@ public sealed class MonitorCoreTests
         Assert.That(await Wait.ForAsync(counted.Task));
     }
 
+    [Test]
+    public void Watch_that_is_cancelled_gives_no_snapshot()
+    {
+        using MonitorCore core = Quorate(static _ => { });
+        Assert.CatchAsync<OperationCanceledException>(
+            () => core.WatchAsync(new(canceled: true)).FirstAsync().AsTask());
+    }
+
     private static bool AreCancelled(QuoratePeriod period) =>
         period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested;
 

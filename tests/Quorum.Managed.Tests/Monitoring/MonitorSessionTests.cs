@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
@@ -103,6 +104,29 @@ public sealed class MonitorSessionTests
         await PassUntilAsync(() => monitor.Current.Error?.Message.Contains("stalled") == true, "the doubt");
         _daemon.Say(true, Ring with { Sequence = 13 }, LeaseScene.All);
         await PassUntilAsync(() => monitor.Current.IsQuorate, "the next yes");
+    }
+
+    [Test]
+    public async Task Question_that_fails_ends_the_connection_only_if_that_is_closed([Values] bool isClosed)
+    {
+        _daemon.Asked = () =>
+        {
+            _daemon.Asked = null;
+            throw isClosed
+                ? new QuorumConnectionClosedException(CorosyncError.Library, 0, IpcStage.Request, "Gone.")
+                : new QuorumException(CorosyncError.TryAgain, 0, IpcStage.Request, "Busy.");
+        };
+        await using QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the first yes");
+        Assert.That(_daemon.Connects, Is.EqualTo(isClosed ? 2 : 1));
+    }
+
+    // The clock stands still.
+    [Test]
+    public async Task Messages_of_a_lease_begin_right_after_the_first_answer()
+    {
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Leased);
+        await Wait.UntilAsync(() => _daemon.IsFollowed, "the wish for messages");
     }
 
     private QuorumMonitor Start(QuorumAssurance assurance)

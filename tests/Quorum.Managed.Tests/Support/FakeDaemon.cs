@@ -61,6 +61,9 @@ internal sealed class FakeDaemon
     // A reading that is cancelled takes until this completes.
     public Task Cancelled { get; set; } = Task.CompletedTask;
 
+    // Whether the monitor has asked for the messages of a lease.
+    public bool IsFollowed { get; private set; }
+
     public int VoteReadings { get; private set; }
 
     public int Connects { get; private set; }
@@ -212,7 +215,11 @@ internal sealed class FakeDaemon
         public ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken) =>
             daemon.RecordError is { } error ? throw error : new(daemon.Stall);
 
-        public ProofResult FollowProofs(TimeSpan interval) => daemon.Proof;
+        public ProofResult FollowProofs(TimeSpan interval)
+        {
+            daemon.IsFollowed = true;
+            return daemon.Proof;
+        }
 
         public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
             daemon.TokenError is { } error ? throw error : new(daemon.Token);
