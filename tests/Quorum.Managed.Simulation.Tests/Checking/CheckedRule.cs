@@ -19,6 +19,9 @@ internal sealed class CheckedRule(ElectionClock clock)
 
     private readonly ElectionRule _rule = new(clock);
 
+    // The clock in the file of its machine, when it has joined.
+    private readonly long _atStartInFile = TokenFile.NumbersOn(Scheduler.Current!.Machine).AtStart;
+
     // Until when each member may lead, and for each node, a process that has gone.
     private readonly Dictionary<(NodeId Node, uint Process), Moment> _rivals = [];
     private readonly Dictionary<NodeId, Moment> _gone = [];
@@ -325,7 +328,8 @@ internal sealed class CheckedRule(ElectionClock clock)
                 atStart >= _read.AtStart && highestToken >= _read.HighestToken,
                 $"the file of {process} is behind what it has read");
             Checker.Require(
-                (ulong)clock.HighestToken >= process.TokenInFile, $"{process} does not know the token in its file");
+                (ulong)clock.HighestToken >= process.TokenInFile && clock.AtStart >= _atStartInFile,
+                $"{process} does not know the token or the clock in its file");
         }
     }
 

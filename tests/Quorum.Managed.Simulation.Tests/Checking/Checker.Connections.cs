@@ -71,6 +71,32 @@ internal sealed partial class Checker
             $"{session.Client.Process} sends a message for its lease {Now - last} after one that has not come back");
     }
 
+    public static void Sends(CpgSession session, byte[] message)
+    {
+        UserProcess process = session.Client.Process;
+
+        // corosync before 3.1.6 can damage messages. Neither half of one may pass for that of another.
+        Require(
+            !session.IsOfLease || session.LastMessage is not { } last
+            || !last.Chunk(sizeof(long)).Zip(message.Chunk(sizeof(long)), Enumerable.SequenceEqual).Contains(true),
+            $"{process} repeats a part of a message for its lease");
+        Require(
+            session.Group != UserProcess.Board || session.Client.HasClaimed
+            || process.World.Setup.PacemakerStart is not null,
+            $"{process} has never led, and sends a notice");
+    }
+
+    // The others wait for a leader that merely closes its connection.
+    public void ClosesWithoutLeave(CpgSession session)
+    {
+        UserProcess process = session.Client.Process;
+        Require(
+            !session.WasGivenUp || process.IsDead || !process.Jobs.Exists(job =>
+                job.Last is { EndedAt: not null } last && last.Group == session && last.PromisedUntil > Now
+                && IsCalmSince(process, last.BeganAt)),
+            $"{process} gives up the lead without leaving the candidates");
+    }
+
     private void CheckBroken(UserProcess process)
     {
         if (world.HasHadBursts || process.StoppingSince is not null

@@ -73,6 +73,10 @@ internal sealed partial class Checker
     {
         AskedTooMuch(process, call);
         Require(
+            call.Exception?.InnerException is not { } error
+            || (Says(error, "the term of 'reports'") && Says(error, "Use a shorter grace.")),
+            $"the refusal of a grace of {process} names another term, or advises timeouts that cannot help");
+        Require(
             Now - asked < TimeSpan.FromSeconds(1) || !IsCalmSince(process, asked)
                 || !(process.ElectionClient.Steady?.Since < asked) || process.Node.Daemon!.Totem.Ring.WholeAt < asked,
             $"{process} asks for a grace that fits no term, and is not refused at the start");

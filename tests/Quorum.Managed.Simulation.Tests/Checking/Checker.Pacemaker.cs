@@ -12,7 +12,7 @@ internal sealed partial class Checker
         Require(
             session.MayClaim || process.ElectionOptions!.Source == LeaderSource.Election,
             $"{process} claims the lead without a look for Pacemaker");
-        (session.MayClaim, session.HasClaimed) = (false, true);
+        (session.MayClaim, session.HasClaimed, session.Client.HasClaimed) = (false, true, true);
     }
 
     // Since then the process could read all that its daemon says. Null if it cannot now.

@@ -75,6 +75,7 @@ internal sealed partial class Checker
             CheckCosts(process);
             CheckParts(process);
             CheckGroupError(process);
+            CheckQuiet(process.MonitorClient);
             CheckPace(process.MonitorClient);
             CheckPace(process.ElectionClient);
         }

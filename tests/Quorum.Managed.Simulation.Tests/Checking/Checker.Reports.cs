@@ -60,7 +60,8 @@ internal sealed partial class Checker
             measured[Metrics.Transitions] == happened[Metrics.Transitions]
                 && measured[Metrics.Connects] >= happened[Metrics.Connects]
                 && measured[Metrics.FailedConnects] >= happened[Metrics.FailedConnects] - 1
-                && measured[Metrics.Terms] >= happened[Metrics.Terms],
+                && measured[Metrics.ConnectSpans] >= happened[Metrics.Connects]
+            && measured[Metrics.Terms] >= happened[Metrics.Terms],
             $"the metrics of {process} do not count what has happened");
     }
 

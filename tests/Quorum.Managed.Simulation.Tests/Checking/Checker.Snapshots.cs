@@ -4,7 +4,8 @@ namespace Quorum.Managed.Simulation.Tests;
 // docs/monitor.md, "Snapshots" and "Why the state is Unknown".
 internal sealed partial class Checker
 {
-    public void Answered(UserProcess process, Moment asked, SingleAnswer single)
+    // blamed: the services that a timeout would have named, one after the other.
+    public void Answered(UserProcess process, Moment asked, SingleAnswer single, List<string> blamed)
     {
         (Client client, QuorumSnapshot answer) = (process.QuestionClient, single.Snapshot);
         Require(
@@ -21,6 +22,9 @@ internal sealed partial class Checker
                 && NodeSet.Of(ring.Members) == process.Node.Daemon!.Totem.Ring.Members
                 && (ring.Id is null) == Cluster.Configuration.IsOld),
             $"{process} asks once while all is well, and does not get the ring");
+        Require(
+            !IsCalmSince(process, asked) || blamed is ["cmap", "quorum", "quorum"],
+            $"{process} asks once while all is well, and would blame {string.Join(", then ", blamed)}");
     }
 
     public void QuestionFailed(UserProcess process, Moment asked, Exception error) => Require(

@@ -83,6 +83,7 @@ internal sealed partial class Checker
     {
         if (error is IOException && process.Machine.FileTrouble != FileTrouble.None)
         {
+            Require(Says(error, "quorum_managed.election."), $"{process} does not name the file of tokens");
             Require(process.FileErrors++ == 0 || process.World.Setup.HasTwoElections, $"{process} repeats: {error}");
             return;
         }

@@ -34,6 +34,7 @@ internal sealed partial class Checker(World world)
     {
         UserProcess process = client.Process;
         CheckSnapshot(client, options, snapshot, last);
+        CheckReason(monitor, client, snapshot, last);
         NoteCounts(process, options, snapshot, last);
         client.HasHadMonitor = true;
         if (!client.IsElection || options.Assurance == QuorumAssurance.Leased)

@@ -1,13 +1,15 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// Counts what the library's metrics count, for the process whose step runs.
+// Counts what the library's metrics and traces count, for the process whose step runs.
 internal static class Metrics
 {
     public const string Transitions = "quorum.monitor.transitions";
     public const string Connects = "quorum.monitor.connects";
     public const string FailedConnects = "quorum.monitor.connects with an error";
+    public const string ConnectSpans = "quorum connect";
     public const string Terms = "quorum.leader.terms";
 
     public static MeterListener Listen()
@@ -28,6 +30,25 @@ internal static class Metrics
             (Scheduler.Current as UserProcess)?.Measured.Add(hasFailed ? FailedConnects : instrument.Name);
         });
         listener.Start();
+        return listener;
+    }
+
+    public static ActivityListener Trace()
+    {
+        ActivityListener listener = new()
+        {
+            ShouldListenTo = static source => source.Name is QuorumTelemetry.ActivitySourceName,
+            Sample = static (ref span) =>
+                span.Name is ConnectSpans ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = static span =>
+            {
+                Checker.Require(
+                    span.Status == ActivityStatusCode.Error == (span.GetTagItem("server.address") is null),
+                    $"a span of {Scheduler.Current} has neither an error nor an address, or both");
+                (Scheduler.Current as UserProcess)?.Measured.Add(ConnectSpans);
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
         return listener;
     }
 }

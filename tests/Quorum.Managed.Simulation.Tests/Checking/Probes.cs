@@ -13,6 +13,14 @@ internal static class Probes
         }
     }
 
+    public static void Notified(object monitor, QuorumNotification news, QuorumSnapshot now)
+    {
+        if (Scheduler.Current is UserProcess { IsDead: false } process)
+        {
+            process.World.Checker.Notified(monitor, process, news, now);
+        }
+    }
+
     // The model cannot see whether a reading of many keys has ended in time.
     public static void ConfigurationRead(object monitor, QuorumMonitorOptions options, DaemonConfiguration read)
     {
@@ -22,6 +30,7 @@ internal static class Probes
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
             client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
             client.Readings.TimingAt = Scheduler.Now;
+            client.Readings.VotesAt = read.OnlyTiming ? client.Readings.VotesAt : Scheduler.Now;
             client.Readings.KnowsTiming |= read.Timing is not null;
             Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)

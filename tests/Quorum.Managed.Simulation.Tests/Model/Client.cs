@@ -41,6 +41,9 @@ internal sealed class Client(UserProcess process, string name)
     // When it last said that corosync has not answered in time.
     public Moment? StaleAt { get; set; }
 
+    // Since when it has said so without an error.
+    public Moment? SilentSince { get; set; }
+
     // Its last connection that gets notifications of quorum.
     public QuorumSession? Tracker { get; set; }
 
@@ -118,6 +121,8 @@ internal sealed class Client(UserProcess process, string name)
 
     // When it has found the candidates' group empty after it had found members there. Only Pacemaker's leader looks.
     public Moment? CandidatesGoneAt { get; private set; }
+
+    public bool HasClaimed { get; set; }
 
     public bool HasFoundNoPacemaker { get; set; }
 

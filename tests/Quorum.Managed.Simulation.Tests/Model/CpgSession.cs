@@ -31,6 +31,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
     public bool HasClaimed { get; set; }
 
+    public byte[]? LastMessage { get; private set; }
+
     public Moment JoinAskedAt { get; private set; }
 
     // How many messages the client has sent since it last read one, or a ring, and when it sent the last one.
@@ -106,6 +108,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         {
             byte[] message = CpgMulticastRequest.Read(request).Message.ToArray();
             ElectionWord? word = Client.Candidate == this ? ElectionMessage.Read(message)?.Word : null;
+            Checker.Sends(this, message);
+            LastMessage = message;
             if (word == ElectionWord.Claim)
             {
                 Checker.Claims(this);
@@ -162,6 +166,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     {
         if (_self is { } self && !_hasLeft)
         {
+            Client.Process.World.Checker.ClosesWithoutLeave(this);
             Daemon.Groups.Leave(self, CpgReason.ProcessDown);
         }
     }

@@ -20,6 +20,8 @@ internal sealed class Readings
 
     public Moment? TimingAt { get; set; }
 
+    public Moment? VotesAt { get; set; }
+
     public bool KnowsTiming { get; set; }
 
     // Whether a reading of the whole configuration has ever had no votes.

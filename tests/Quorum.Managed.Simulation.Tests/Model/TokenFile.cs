@@ -98,6 +98,7 @@ internal static class TokenFile
 
         if (file.DangerousGetHandle() == First)
         {
+            Checker.Require(!bytes.SequenceEqual(Machine.File), $"{Scheduler.Current} writes its file without need");
             Machine.File = bytes;
         }
         else

@@ -67,6 +67,8 @@ internal sealed class PlainProcess : UserProcess
         Checker.Require(
             !Sessions.Exists(session => session.Client == MonitorClient && session.Service == Service.Quorum),
             $"the monitor of {this} is disposed, and still connected");
+        Checker.Require(
+            Election is not null || Runtime.AreEmpty(Beats), $"the monitor of {this} is disposed, and keeps a beat");
         Checker.Disposed(this);
         if (Chance.OneIn(2))
         {
@@ -129,6 +131,10 @@ internal sealed class PlainProcess : UserProcess
             if (call.Exception?.InnerException is not ObjectDisposedException || StoppingSince is null)
             {
                 Checker.AskedTooMuch(this, call);
+                Moment leasedSince = Moment.Later(MonitorClient.Steady?.Since ?? Scheduler.Now, WellSince);
+                Checker.Require(
+                    !call.IsCanceled || !(StoppingSince - leasedSince > TimeSpan.FromSeconds(1)),
+                    $"{this} has had a lease, and its grace that fits none was not refused");
             }
         }
     }

@@ -39,9 +39,10 @@ internal sealed class Questions(UserProcess process)
         using CancellationTokenSource late = new(_options.ConnectTimeout, TimeProvider.System);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         Moment asked = Scheduler.Now;
+        List<string> blamed = [];
         (SingleAnswer answer, _) =
-            await SingleQuestion.AskOnceAsync(_options, wantsMembers: Chance.OneIn(2), static _ => { }, limit.Token);
-        Checker.Answered(process, asked, answer);
+            await SingleQuestion.AskOnceAsync(_options, wantsMembers: Chance.OneIn(2), blamed.Add, limit.Token);
+        Checker.Answered(process, asked, answer, blamed);
     }
 
     private async Task AskTogetherAsync(CancellationToken stop)

@@ -32,6 +32,7 @@ internal sealed class Worker : IDisposable
     public static void Serve()
     {
         using IDisposable metrics = Metrics.Listen();
+        using IDisposable traces = Metrics.Trace();
         TimeSpan began = default;
         System.Threading.Thread runner = System.Threading.Thread.CurrentThread;
         new System.Threading.Thread(() =>

@@ -91,6 +91,9 @@ internal sealed class Thread(Action run)
             throw new InsufficientMemoryException();
         }
 
+        Checker.Require(
+            Name is not "quorum expiry" || !ExpiryState.Current.IsWaiting,
+            $"{Scheduler.Current} starts a second expiry thread");
         Scheduler.Current!.StartThread(run);
     }
 }

@@ -14,7 +14,10 @@ public sealed class MonitorLoadTests : MonitorFixture
         await StartAsync();
         int readings = Daemon.VoteReadings;
         await Wait.UntilAsync(() => Time.IsArmed(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(0.5)), "the next probe");
-        Time.Advance(TimeSpan.FromSeconds(3));
+
+        // All of the time passes before the monitor asks, or it would be no gap.
+        Time.Jump(TimeSpan.FromSeconds(3));
+        Time.Advance(TimeSpan.Zero);
         await WaitAsync(static now => now.UnknownReason == QuorumUnknownReason.Settling);
         await RecordAsync();
         Assert.That((await WaitAsync(static now => now.IsQuorate)).IsExclusive, Is.True);

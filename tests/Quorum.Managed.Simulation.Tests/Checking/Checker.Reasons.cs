@@ -1,0 +1,83 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Simulation.Tests;
+
+// The promises about the order in which a monitor names its reasons, and about what it does with each piece of news:
+// docs/monitor.md, "Why the state is Unknown", and docs/design.md, "The rule".
+internal sealed partial class Checker
+{
+    // The monitors that have got a notification, and have not published since.
+    private readonly HashSet<object> _notified = [];
+
+    // now: what the monitor makes of the notification.
+    public void Notified(object monitor, UserProcess process, QuorumNotification news, QuorumSnapshot now)
+    {
+        _notified.Add(monitor);
+        bool isDeaf = now.UnknownReason
+            is QuorumUnknownReason.Stale or QuorumUnknownReason.NoQuorumProvider or QuorumUnknownReason.Stopped;
+        Require(
+            news is not (QuorumChanged { Quorate: false } or QuorumChangedV0 { Quorate: false })
+            || isDeaf || now.State == QuorumState.Inquorate,
+            $"{process} is told that it has no quorum, and is {now}");
+        Require(
+            news is not NodeListChanged list || list.RingId.Sequence == now.RingSequence || isDeaf || now.IsChanging,
+            $"{process} is told of a new ring, and does not say that it is changing");
+    }
+
+    // Only a lease and a doubt need the token's counters, and only a Live monitor needs the record of stalls.
+    public static void ReadsStatistics(CmapSession session, bool isRecord)
+    {
+        UserProcess process = session.Client.Process;
+        QuorumMonitorOptions? options = session.Client.Published?.Options;
+        bool isJudged = options is { Assurance: QuorumAssurance.Live, RecoverySettleTime: null };
+        bool mayDoubt = session.Daemon.HasStalled || process.Machine.Suspended > TimeSpan.Zero;
+        Require(
+            options is null || session.Client != process.MonitorClient
+            || (isRecord ? isJudged : options.Assurance == QuorumAssurance.Leased || (isJudged && mayDoubt)),
+            $"{process} reads {(isRecord ? "the record of stalls" : "the counters")} without need");
+    }
+
+    private void CheckReason(object monitor, Client client, QuorumSnapshot now, QuorumSnapshot last)
+    {
+        bool hasProvider = Cluster.Configuration.Option != VoteOption.NoProvider;
+        bool isInOrder = (last.UnknownReason, now.UnknownReason) switch
+        {
+            (_, QuorumUnknownReason.Disconnected or QuorumUnknownReason.Stopped) => true,
+            (QuorumUnknownReason.NotStarted, var next) => next == QuorumUnknownReason.NotStarted,
+            (_, var next) when !hasProvider => next == QuorumUnknownReason.NoQuorumProvider,
+            (QuorumUnknownReason.Disconnected, var next) => next == QuorumUnknownReason.Starting && now.Error is null,
+            (QuorumUnknownReason.Settling, var next) => next != QuorumUnknownReason.Starting,
+            (_, QuorumUnknownReason.Settling) => !now.IsChanging && last.LeaseEnd is null,
+            _ => true,
+        };
+        Require(isInOrder, $"{client.Process} goes from {last} to {now}");
+        Require(
+            _notified.Remove(monitor) || !now.IsQuorate || !now.IsChanging || last.IsChanging,
+            $"{client.Process} says that it is changing, and corosync has reported nothing");
+        Require(!Says(now.Error, "stalled for 0.0 s"), $"{client.Process} does not say how long corosync has stalled");
+        client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null }
+            ? client.SilentSince ?? Now
+            : null;
+    }
+
+    private void CheckQuiet(Client client)
+    {
+        UserProcess process = client.Process;
+        if (client is not { Published: var (options, now), IsConnected: true } || process.Node.Daemon is not { } daemon)
+        {
+            return;
+        }
+
+        // Some readings of cmap, and then the question, have to time out.
+        Require(
+            daemon.Runs || client.SilentSince is not { } since || daemon.TroubledUntil > since
+            || Now < Moment.Later(process.WellSince, since) + (options.MaxStaleness * 2),
+            $"{process} does not say that corosync does not answer");
+
+        // A quorum notification also comes when the votes have changed.
+        Require(
+            !now.IsQuorate || !IsCalm(client) || Now - daemon.ReportedAt < LongestPause
+            || client.Readings.VotesAt >= daemon.ReportedAt,
+            $"{process} has not read the votes since corosync's last notification");
+    }
+}
