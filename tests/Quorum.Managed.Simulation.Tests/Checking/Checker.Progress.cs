@@ -213,7 +213,7 @@ internal sealed partial class Checker
         Moment quiet = Moment.Later(quietSince, QuietSince(process.MonitorClient));
 
         // A Pacemaker that was missing is looked for again after some seconds.
-        bool looksAgain = process.Error is not null && world.Setup.PacemakerStart is not null;
+        bool looksAgain = (process.Error ?? process.ReadError) is not null && world.Setup.PacemakerStart is not null;
         quiet += looksAgain ? TimeToNotice + LongestTerm : TimeSpan.Zero;
         return Moment.Later(Moment.Later(pausesEnd, yes), quiet);
     }
