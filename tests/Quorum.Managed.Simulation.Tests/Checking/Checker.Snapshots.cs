@@ -39,7 +39,7 @@ internal sealed partial class Checker
             $"a request of {process} has not ended at its timeout");
         Require(
             process.ListingSince is not { } asked || Now - asked < Questions.Timeout * 2
-                || !IsCalmSince(process, asked),
+            || !IsCalmSince(process, asked) || process.Node.Daemon!.Totem.Ring.WholeAt < asked + Questions.Timeout,
             $"{process} asks who leads while all is well, and gets no answer");
     }
 

@@ -88,8 +88,8 @@ internal sealed class Setup
     // The lease allows for clocks whose rates differ by less than LeaseMargin / consensus.
     public double MostDrift => Math.Min(0.004, 0.45 * DefaultMonitor.LeaseMargin / Longest.Consensus);
 
-    // The longest time that a monitor or an election measures.
-    public TimeSpan LongestWait => Longest.Exclusion + TimeSpan.FromSeconds(6);
+    // The longest time that a monitor, an election or exec measures. exec pauses for up to 30 s.
+    public TimeSpan LongestWait => TimeSpan.FromSeconds(Math.Max(Longest.Exclusion.TotalSeconds + 6, HasExec ? 30 : 0));
 
     // Long timeouts make a seed expensive, so it has this many times fewer scenes and bursts.
     public int Brevity => Longest.Token.TotalSeconds switch { > 20 => 3, > 8 => 2, _ => 1 };

@@ -219,6 +219,20 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(next, Is.InstanceOf<CpgGroupChanged>());
     }
 
+    [Test]
+    public async Task Only_node_of_a_cluster_with_two_node_has_no_lease_to_lead_by()
+    {
+        await using SimulatorGroup nodes = SimulatorGroup.Start(1);
+        nodes[1].SetKey("quorum.two_node", CmapValue.Of("1"));
+        await _member.DisposeAsync();
+        await using ElectionLease lease = new(PatientOptions.At(nodes[1].Endpoint), Time);
+        await PassUntilAsync(() => lease.Problem?.Message.Contains("left over") == true, "the reason");
+
+        Moment end = Time.Now() + (10 * Second);
+        await PassUntilAsync(() => lease.Current is not null || Time.Now() > end, "the end of its first wait");
+        Assert.That(lease.Current, Is.Null);
+    }
+
     private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
         Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, word) && --times == 0, $"the message {word}");
 
