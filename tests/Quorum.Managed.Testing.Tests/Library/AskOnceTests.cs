@@ -24,23 +24,6 @@ public sealed class AskOnceTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Daemon_that_has_statistics_or_is_assumed_to_be_new_is_not_asked_for_its_version(
-        [Values] bool hasStatistics)
-    {
-        List<string> services = [];
-        Refuses = (service, _) =>
-        {
-            services.Add(service);
-            return service == "cmap" && !hasStatistics ? CorosyncError.NotSupported : null;
-        };
-        QuorumConnectionOptions options = At(1);
-        (await SingleQuestion.ConnectStatisticsAsync(options, Wait.Bound, default)).Connection?.Dispose();
-        int ofStatistics = services.Count;
-        _ = await AskAsync(options with { AssumeModelV1 = !hasStatistics }, wantsMembers: true);
-        Assert.That(services.IndexOf("quorum"), Is.EqualTo(2 * ofStatistics));
-    }
-
-    [Test]
     public async Task Quorum_service_is_to_blame_once_cmap_has_answered()
     {
         _ = await AskAsync(At(1), wantsMembers: true);

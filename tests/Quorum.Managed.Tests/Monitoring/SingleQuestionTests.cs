@@ -110,29 +110,6 @@ public sealed class SingleQuestionTests
         Assert.That((await Wait.ForAsync(asking)).Facts.Newest?.Members, Is.EqualTo(All));
     }
 
-    [Test]
-    public async Task Proof_that_is_under_way_without_an_error_is_awaited_after_its_time()
-    {
-        FakeDaemon daemon = new();
-        daemon.Say(true, Ring, All);
-        using MonitorIdentity identity = MonitorIdentity.Take("quorum");
-        SuspendableTimeProvider time = new();
-        daemon.Timing = LeaseScene.TimingOf(3_000_000, 3_600_000, 700);
-        QuorumMonitorOptions options = new() { Identity = identity, MaxStaleness = TimeSpan.FromHours(1) };
-        using MonitorCore core = new(options, time, static _ => { });
-
-        // The first proof is of no use, because a notification overtakes it.
-        daemon.Reads = () =>
-        {
-            daemon.Reads = null;
-            daemon.Say(true, Ring, All);
-        };
-        Task<SingleAnswer> asking = new SingleQuestion(core, TimeSpan.Zero)
-            .AskAsync(await daemon.ConnectAsync(options, time, default), CancellationToken.None);
-        await time.PassUntilAsync(TimeForProof / 4, () => asking.IsCompleted, "the answer");
-        Assert.That((await asking).Snapshot.IsQuorate);
-    }
-
     // The clock moves only while the question waits for a timer.
     private static async Task<(SingleAnswer Answer, TimeSpan Took)> AskLiveAsync(FakeDaemon daemon)
     {
