@@ -106,11 +106,14 @@ public sealed class ElectionMemberTests : SimulatorFixture
         ElectionTerm term = await LeadAsync();
 
         // The clock slows down when a renewal is late.
-        for (Moment end = Time.Now() + (seconds * Second); Time.Now() < end; await Task.Delay(1))
-        {
-            Time.Advance(Second / (IsRenewed(term) ? 10 : 10_000));
-        }
-
+        Moment end = Time.Now() + (seconds * Second);
+        await Wait.UntilAsync(
+            () =>
+            {
+                Time.Advance(Second / (IsRenewed(term) ? 10 : 1000));
+                return Time.Now() > end;
+            },
+            "the length of the term");
         Assert.That(_member.EndCandidacy(term, staysCandidate), Is.EqualTo(stays));
     }
 

@@ -85,7 +85,7 @@ public sealed class DaemonRecordsTests
 
         static async Task<CmapConnection> LateAsync(CancellationToken token)
         {
-            await Task.Delay(10, CancellationToken.None);
+            await OwnThread.Run(static () => Quiet.For(TimeSpan.FromMilliseconds(10)));
             throw new OperationCanceledException(token);
         }
     }

@@ -135,7 +135,7 @@ public sealed class ServiceFollowerTests
             }
             finally
             {
-                await Task.Delay(10, CancellationToken.None).ConfigureAwait(false);
+                await OwnThread.Run(static () => TestSupport.Quiet.For(QuietTime / 10)).ConfigureAwait(false);
                 IsListening = false;
             }
         }
