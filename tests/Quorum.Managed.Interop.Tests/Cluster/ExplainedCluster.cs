@@ -141,8 +141,8 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
         .. All.Where(id => !_present.Contains(id)).Select(static id => id.ToString(CultureInfo.InvariantCulture)),
     ]);
 
-    // What a node says when its services agree, and when the window of last_man_standing is over. Waits a while for
-    // what was foretold.
+    // What a node says when its services agree, a device has voted, and the window of last_man_standing is over. Waits
+    // a while for what was foretold.
     private async Task<QuorumExplanation> ReadAsync(int node, bool? wanted, int? members = null)
     {
         ClusterViewReader reader = new(PatientOptions.At(QuorumEndpoint.Path(cluster.Node(node).SocketPath)));
@@ -152,7 +152,8 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
             QuorumExplanation explanation = view.Explain();
             using CancellationTokenSource limit = new(Patience);
             while (!IsSettled()
-                || (!limit.IsCancellationRequested && (IsForgetting() || wanted == !IsQuorate(explanation))))
+                || (!limit.IsCancellationRequested
+                    && (IsForgetting() || IsVoteDue() || wanted == !IsQuorate(explanation))))
             {
                 await Wait.BeforeAskingAgainAsync();
                 view = await reader.ReadAsync();
@@ -168,6 +169,11 @@ internal sealed class ExplainedCluster(CorosyncCluster cluster, Random random, C
             bool IsSettled() =>
                 view.Nodes.Count(static one => one.State == ClusterNodeState.Member) == (members ?? _present.Count)
                 && explanation.VotesToSpare is not null;
+
+            // A node that has just started is a member before its device votes, and a forecast then counts no vote.
+            bool IsVoteDue() => cluster.Options.NetDevice && view.Quorate == true && view.Nodes.Any(static one =>
+                one.State == ClusterNodeState.Member
+                && one.VoteFlags?.HasFlag(VoteQuorumFlags.DeviceCastsVote) != true);
 
             bool IsForgetting() => Forgets && view is { Quorate: true, Votes: { } votes }
                 && votes.Flags.HasFlag(VoteQuorumFlags.LastManStanding)
