@@ -134,6 +134,24 @@ public sealed class GapJudgeTests
     }
 
     [Test]
+    public void Suspension_that_a_new_connection_finds_begins_a_running_settle_time_again()
+    {
+        GapJudge judge = Connect(new() { RecoverySettleTime = TimeSpan.FromSeconds(9) });
+        judge.Silent(Request());
+        Answer(judge);
+        _time.Advance(TimeSpan.FromSeconds(20));
+
+        judge.Connected(Request());
+        judge.Resumed(isUndated: false);
+        Answer(judge);
+        bool afterWaking = judge.IsPending;
+        _time.Advance(TimeSpan.FromSeconds(9));
+        Answer(judge);
+
+        Assert.That((afterWaking, judge.IsPending), Is.EqualTo((true, false)));
+    }
+
+    [Test]
     public void Stall_that_this_process_has_slept_through_needs_a_token_however_old_it_is()
     {
         GapJudge judge = Connect(new());
