@@ -34,6 +34,11 @@ internal sealed class CheckedRule(ElectionClock clock)
     private Claim? _claim;
     private bool _owesWord;
     private int _needlessWords;
+    // The latest start of the machine that the readings of others allow.
+    private long _heardAtStart;
+
+    // When it read the oldest message on which it has not acted yet: by the true time.
+    private Moment? _unseenSince;
     private long _highestClock;
     private long _highestToken;
     private Moment _leasedUntil;
@@ -106,6 +111,7 @@ internal sealed class CheckedRule(ElectionClock clock)
                 && (sender.ProcessId == Strangers.NewerVersion) == (message.Word == ElectionWord.Unknown),
             $"{Process} takes a message of process {sender.ProcessId} for {message.Word}");
         _read = (clock.AtStart, clock.HighestToken);
+        _unseenSince ??= Scheduler.Now;
         if (member == _self)
         {
             NoteReturn(message, now);
@@ -121,6 +127,8 @@ internal sealed class CheckedRule(ElectionClock clock)
         if (sender.ProcessId != Strangers.Liar)
         {
             _highestClock = Math.Max(_highestClock, message.Clock);
+            long reading = Math.Max(message.Clock, message.HighestToken > _highestToken ? message.HighestToken : 0);
+            _heardAtStart = Math.Max(_heardAtStart, reading - (now.Ticks / TimeSpan.TicksPerMillisecond));
             _highestToken = Math.Max(_highestToken, message.HighestToken);
         }
 
@@ -159,6 +167,7 @@ internal sealed class CheckedRule(ElectionClock clock)
         CheckClaim(now, nodes, next?.Word == ElectionWord.Claim);
         CheckWord(now, next);
         CheckFile();
+        CheckPace();
         return next;
     }
 
@@ -312,9 +321,21 @@ internal sealed class CheckedRule(ElectionClock clock)
             message.Clock > Math.Max(_highestClock, message.HighestToken) && message.Clock >= _said.Message.Clock
                 && message.HighestToken >= _highestToken && message.Clock < Strangers.MadeUpToken,
             $"{Process} passes on a clock or a token that is not the highest one that it has heard");
+        Checker.Require(
+            message.Clock > _heardAtStart + (now.Ticks / TimeSpan.TicksPerMillisecond) || _heardAtStart == 0,
+            $"the clock of {Process} has not run on from the highest reading that it has heard");
         _claim = message.Word == ElectionWord.Claim ? new Claim(message) : _claim;
         _lastLeader = holds ? _self : _lastLeader;
         (_said, _owesWord, _sent[message]) = ((message, now), false, (now, _ring.Id));
+    }
+
+    private void CheckPace()
+    {
+        Checker.Require(
+            _unseenSince is not { } since || Process is not UserProcess process || !process.IsUndisturbedSince(since - Hold)
+                || Scheduler.Now - since < TimeSpan.FromMilliseconds(40),
+            $"{Process} acts on a message only {Scheduler.Now - _unseenSince} after it has read it");
+        _unseenSince = null;
     }
 
     // The next process of this node begins with all that this one has read.

@@ -122,6 +122,26 @@ internal sealed partial class Checker
         }
     }
 
+    // A process takes back its notice when its term ends, and forgets those of others when it loses the board.
+    private void CheckBoard(UserProcess process)
+    {
+        if (process is not { StoppingSince: null, Jobs.Count: > 0 }
+            || process.Kept.GetValueOrDefault(Purpose.Board) is not CpgSession board)
+        {
+            return;
+        }
+
+        Require(
+            board.EndedAt is not { } ended || process.RaisedLeader is null || !HadTime(process.WellSince, ended, Now)
+                || board.Client.Process.Sessions.Exists(one => one is CpgSession && one.MadeAt > ended),
+            $"{process} has lost its board, and still names a leader");
+        Require(
+            process.Jobs.FindAll(static job => job.Leads) is not [{ Last.EndedAt: { } idle }] || board.HasEnded
+                || Now - idle < Slack || board.SentAt > idle || !IsCalmSince(process, idle)
+                || !board.LastMessage.AsSpan().StartsWith("source=Election"u8),
+            $"{process} does not lead, and has not taken back its notice");
+    }
+
     // docs/leader.md: the leader pauses, and then leads again. So it stays a candidate after a long term that only its
     // time has ended. A process without a call is none.
     private void CheckCandidacy(UserProcess process)

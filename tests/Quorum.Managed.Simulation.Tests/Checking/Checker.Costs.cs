@@ -26,7 +26,7 @@ internal sealed partial class Checker
         }
 
         // An election has two loops with pauses of a second, and a new monitor each time that it joins.
-        double most = client.IsElection ? 16 + (8 * (Now - since).TotalSeconds)
+        double most = client.IsElection ? 16 + ((HasManyMonitors ? 8 : 2.5) * (Now - since).TotalSeconds)
             : (service == Service.Cmap ? 2 : 1) * (8 + ((Now - since) / (LastPause / 2)));
         Require(
             count <= most || client == process.QuestionClient || (client.IsElection && HasManyMonitors),
@@ -90,6 +90,7 @@ internal sealed partial class Checker
         (int requests, int connects) = (counts.Sum(), client.Connects - connectsBefore);
         client.Counted = (Now, [.. client.Requests], client.Connects, isCalm);
         Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
+        Require(connects < 200, $"{process} connects {connects} times in 5 s");
         if (!isCalm || !wasCalm || _changedAt > since
             || Moment.Later(process.Node.Daemon!.ServesSince, process.WellSince) + LongestPause > since
             || (client.IsElection && world.Setup.HasTwoElections))

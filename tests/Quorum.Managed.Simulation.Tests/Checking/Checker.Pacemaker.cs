@@ -12,6 +12,7 @@ internal sealed partial class Checker
         Require(
             session.MayClaim || process.ElectionOptions!.Source == LeaderSource.Election,
             $"{process} claims the lead without a look for Pacemaker");
+        Require(!session.HasSeenLeader, $"{process} claims the lead beside a leader that Pacemaker has chosen");
         (session.MayClaim, session.HasClaimed, session.Client.HasClaimed) = (false, true, true);
     }
 

@@ -52,6 +52,13 @@ internal sealed partial class Checker
                 && named.NodeId.Value == node.Id),
         $"{process} does not hear that Pacemaker has named {node}"));
 
+    // Something has kept this node from leading for a while. Of two processes there, each can take the other for it.
+    public void ExpectObstacle(Node node) => world.Processes.ForEach(process => Require(
+        process.Node != node || process.Error is not null || process is ExecProcess
+            || world.Processes.Exists(other => other != process && other.Node == node)
+            || !process.Jobs.TrueForAll(static job => job is { Restarts: true, Running: null }),
+        $"{process} does not say why it does not lead"));
+
     // The last leader goes first, if it is still a candidate.
     public void ExpectSameLeader(UserProcess? leader) => Require(
         leader is not { IsDead: false, Jobs: [_, ..] } || leader.Jobs.Exists(static job => !job.Restarts)
@@ -75,6 +82,8 @@ internal sealed partial class Checker
             CheckCosts(process);
             CheckParts(process);
             CheckGroupError(process);
+            CheckJoinError(process);
+            CheckBoard(process);
             CheckQuiet(process.MonitorClient);
             CheckPace(process.MonitorClient);
             CheckPace(process.ElectionClient);

@@ -32,6 +32,11 @@ internal sealed partial class Checker
         Require(
             !Says(error, "starved") || !(process.WellSince < stint.ToldAt - Slack) || Scheduler.IsBusy,
             $"the timeout of {stint} blames a thread pool that was not starved");
+        Require(
+            Says(error, "starved") || stint.LeastGrace < Slack * 1.5 || !(process.StarvedSince < stint.ToldAt - Slack)
+                || !(stint.ToldAt + stint.Job.MostGrace < process.WellSince) || process.AwakeSince > process.StarvedSince
+                || Now > process.WellSince + Slack,
+            $"the timeout of {stint} does not say that the thread pool was starved");
     }
 
     private static bool Says(Exception? error, string text) =>
@@ -109,6 +114,26 @@ internal sealed partial class Checker
                     && absence * 1.01 >= asked - changedAt - Slack),
             $"{process} says that nobody has led for {absence}");
     }
+
+    private static void CheckGauges(UserProcess process)
+    {
+        if (process.Election is { } election && Runtime.Lists(election) && Chance.OneIn(16))
+        {
+            Scheduler.IsAtomic = true;
+            (bool led, (long? leads, double? absence)) = (election.Current is not null, Metrics.ReadGauges());
+            Require(
+                absence is not null && leads is not null && (leads == 1 ? led : election.Current is null),
+                $"the gauges of {process} do not say whether it leads");
+        }
+    }
+
+    // An election that waits to be let into its group says so.
+    private static void CheckJoinError(UserProcess process) => Require(
+        process is not { Error: null, StoppingSince: null, ElectionClient.Candidate: { IsJoining: true } candidate }
+            || process.World.Setup.HasTwoElections || process.World.Setup.PacemakerStart is not null
+            || process.Jobs.Exists(job => job.IsCancelling || job.CallEndedAt > candidate.JoinAskedAt)
+            || Now < Moment.Later(process.WellSince, candidate.JoinAskedAt) + WithDrift(JoinTimeout) + Slack,
+        $"{process} does not say that its join waits");
 
     // Votes and names are read again as soon as their service reports a change.
     private void CheckParts(UserProcess process)

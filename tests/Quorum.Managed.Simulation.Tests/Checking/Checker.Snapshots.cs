@@ -1,48 +1,9 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises about what a snapshot says beside yes and no, and about the answer to a single question:
-// docs/monitor.md, "Snapshots" and "Why the state is Unknown".
+// The promises about what a snapshot says beside yes and no: docs/monitor.md, "Snapshots" and "Why the state is
+// Unknown".
 internal sealed partial class Checker
 {
-    // blamed: the services that a timeout would have named, one after the other.
-    public void Answered(UserProcess process, Moment asked, SingleAnswer single, List<string> blamed)
-    {
-        (Client client, QuorumSnapshot answer) = (process.QuestionClient, single.Snapshot);
-        Require(
-            !answer.IsQuorate || answer.Basis == QuorumBasis.None || client.CurrentYesAskedAt > asked,
-            $"{process} asks once, and gets a yes that is outdated");
-        Require(
-            !IsCalmSince(process, asked) || answer.State == TrueState(process.Node.Daemon!),
-            $"{process} asks once while all is well, and gets {answer}");
-        Require(
-            !IsCalmSince(process, asked) || Now - asked < TimeSpan.FromSeconds(0.7),
-            $"{process} asks once while all is well, and waits for {Now - asked}");
-        Require(
-            !IsCalmSince(process, asked) || (single is { IsOfOlderRing: false, Facts.Newest: { } ring }
-                && NodeSet.Of(ring.Members) == process.Node.Daemon!.Totem.Ring.Members
-                && (ring.Id is null) == Cluster.Configuration.IsOld),
-            $"{process} asks once while all is well, and does not get the ring");
-        Require(
-            !IsCalmSince(process, asked) || blamed is ["cmap", "quorum", "quorum"],
-            $"{process} asks once while all is well, and would blame {string.Join(", then ", blamed)}");
-    }
-
-    public void QuestionFailed(UserProcess process, Moment asked, Exception error) => Require(
-        process.StoppingSince is not null || !IsCalmSince(process, asked),
-        $"a question of {process} fails while all is well: {error.Message}");
-
-    private void CheckQuestions(UserProcess process)
-    {
-        Require(
-            process.AskingSince is not { } since
-                || Now < Moment.Later(process.WellSince, since) + WithDrift(Questions.Timeout) + Slack,
-            $"a request of {process} has not ended at its timeout");
-        Require(
-            process.ListingSince is not { } asked || Now - asked < Questions.Timeout * 2
-            || !IsCalmSince(process, asked) || process.Node.Daemon!.Totem.Ring.WholeAt < asked + Questions.Timeout,
-            $"{process} asks who leads while all is well, and gets no answer");
-    }
-
     // Whether nothing has happened, from a little before the question until now, that could spoil its answer.
     private bool IsCalmSince(UserProcess process, Moment asked) =>
         process.Node.Daemon is { IsSteady: true } daemon && daemon.TroubledUntil < asked - Slack

@@ -6,6 +6,9 @@ internal sealed partial class Checker
 {
     private static readonly TimeSpan ExitDelay = TimeSpan.FromSeconds(1);
 
+    // The library waits this long for the handlers of the exit.
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(0.5);
+
     // LeaderElection.DisposeAsync waits this long at most.
     private static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(5);
 
@@ -83,7 +86,10 @@ internal sealed partial class Checker
     {
         if (error is IOException && process.Machine.FileTrouble != FileTrouble.None)
         {
-            Require(Says(error, "quorum_managed.election."), $"{process} does not name the file of tokens");
+            Require(
+                Says(error, "quorum_managed.election.")
+                    && Says(error, "only read") == (process.Machine.FileTrouble == FileTrouble.ReadOnly),
+                $"{process} does not name the file of tokens, or what is wrong with it");
             Require(process.FileErrors++ == 0 || process.World.Setup.HasTwoElections, $"{process} repeats: {error}");
             return;
         }
@@ -106,6 +112,20 @@ internal sealed partial class Checker
             && (!WasCalm(process, stint.ToldAt ?? Now) || stint.RefusedAt is not null
                 || Now - process.StoppingSince > HostedProcess.ShutdownTimeout - Slack
                     || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
+    }
+
+    // docs/monitor.md, "If cancelled work does not end": a service manager must start such a process again.
+    public static void Exits(UserProcess process, int code)
+    {
+        ExitPath path = process.ExitPath;
+        bool mayFail = process.Jobs.Exists(static job => job.Last is { EndedAt: null }) || process.HasFailed;
+        Require(
+            path.ForcedAt is not null || process.HasFailed ? code == 1 : code == 0 || mayFail || process.World.HasHadBursts,
+            $"{process} ends with {code}");
+        Require(
+            path.ForcedAt is not { } forced || path.Trouble == ExitTrouble.NoThreads || process.AwakeSince > forced
+                || (path.HasHandled && (path.HasReason || process.StoppingSince is not null && Now - forced < Slack / 100)),
+            $"the library ends {process} without a reason, or without its handlers");
     }
 
     // Runs in the process, several times a second.
@@ -141,6 +161,7 @@ internal sealed partial class Checker
             if (process.Election is not null)
             {
                 CheckAbsence(process);
+                CheckGauges(process);
                 process.ReadError = process.Election.Error;
             }
         }
@@ -268,7 +289,8 @@ internal sealed partial class Checker
         else if (stint.Loss is var (lostAt, why))
         {
             Require(
-                Now < Moment.Later(overdue, lostAt) + ExitDelay + Slack,
+                Now < Moment.Later(overdue, lostAt) + ExitDelay + Slack
+                    + (process.ExitPath.Trouble == ExitTrouble.HandlerBlocks ? CleanupTimeout : TimeSpan.Zero),
                 $"{stint} has outlived its grace, {why}, and the library does not end the process");
         }
     }

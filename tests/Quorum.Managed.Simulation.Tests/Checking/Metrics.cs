@@ -12,23 +12,42 @@ internal static class Metrics
     public const string ConnectSpans = "quorum connect";
     public const string Terms = "quorum.leader.terms";
 
+    private const string Leads = "quorum.leader.leads";
+    private const string Absence = "quorum.leader.absence";
+
+    private static MeterListener? Listener { get; set; }
+
+    private static (long? Leads, double? Absence) Gauges { get; set; }
+
+    public static bool IsOwn(LeaderElection election) => election == (Scheduler.Current as UserProcess)?.Election;
+
+    // Of the first election of the process whose step runs.
+    public static (long? Leads, double? Absence) ReadGauges()
+    {
+        Gauges = default;
+        Listener!.RecordObservableInstruments();
+        return Gauges;
+    }
+
     public static MeterListener Listen()
     {
-        MeterListener listener = new()
+        MeterListener listener = Listener = new()
         {
             InstrumentPublished = static (instrument, listener) =>
             {
-                if (instrument.Name is Transitions or Connects or Terms)
+                if (instrument.Name is Transitions or Connects or Terms or Leads or Absence)
                 {
                     listener.EnableMeasurementEvents(instrument);
                 }
             },
         };
-        listener.SetMeasurementEventCallback<long>(static (instrument, _, tags, _) =>
+        listener.SetMeasurementEventCallback<long>(static (instrument, value, tags, _) =>
         {
+            Gauges = instrument.Name is Leads ? (value, Gauges.Absence) : Gauges;
             bool hasFailed = instrument.Name is Connects && tags[^1].Key is "error.type";
             (Scheduler.Current as UserProcess)?.Measured.Add(hasFailed ? FailedConnects : instrument.Name);
         });
+        listener.SetMeasurementEventCallback<double>(static (_, value, _, _) => Gauges = (Gauges.Leads, value));
         listener.Start();
         return listener;
     }

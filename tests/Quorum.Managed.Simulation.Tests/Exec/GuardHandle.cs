@@ -58,6 +58,9 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
 
         Command = new CommandRun(exec, token);
         Checker.CommandBegins(Command, time);
+        Checker.Require(
+            Command.Group is not { HasEnded: false } || _held == Command.Group,
+            $"the guard of {exec} does not keep the leader in its group");
         Look();
     }
 

@@ -119,13 +119,26 @@ internal sealed class Faults(World world)
         }
     }
 
-    public void FailCmap(Node node, TimeSpan time)
+    public void TroubleCmap(Node node, Symptom how, TimeSpan time)
     {
         Strike strike = new(this);
         if (node.Daemon is { } daemon)
         {
-            Trouble trouble = new(Symptom.Fails, Service.Cmap, null, strike.Defer());
-            Note(Begin(trouble, daemon, time, $"the service Cmap on {node} fails"), strike);
+            Trouble trouble = new(how, Service.Cmap, null, strike.Defer());
+            Note(Begin(trouble, daemon, time, $"the service Cmap on {node} {how}"), strike);
+        }
+    }
+
+    // A process that is told to follow Pacemaker leads, although the others elect.
+    public void LeadForPacemaker(Node node, TimeSpan time)
+    {
+        if (node.Daemon is { } daemon)
+        {
+            GroupMember leader = new(Pacemaker.Key, node.Id, Strangers.Noise);
+            daemon.Groups.Join(leader);
+            Cluster.Disturb(time + TimeSpan.FromSeconds(1.2));
+            Action leave = () => daemon.Groups.Leave(leader, Protocol.CpgReason.Leave);
+            Note(Until(time, leave, $"a stranger leads for Pacemaker on {node}"), new Strike(this));
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed partial class Plot
             .. Times(2, true, LastLookAsync),
             .. Times(2, true, NotAdmittedAsync),
             .. Times(2, setup.HasLeases, JamAsync),
-            .. Times(setup.HasHosts ? 9 : 1, !setup.HasExec, HangsAsync),
+            .. Times(setup.HasHosts ? 12 : 2, !setup.HasExec, HangsAsync),
             .. Times(5, isLive, ClockAsync),
             .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
@@ -32,12 +32,17 @@ internal sealed partial class Plot
             .. Times(8, setup.PacemakerStart == TimeSpan.Zero, MoveAsync),
             .. Times(2, elects, StrangerAsync),
             .. Times(1, elects, UnannouncedAsync),
+            .. Times(2, elects, MixedSourcesAsync),
+            .. Times(4, true, WithoutCmapAsync),
+            .. Times(5, setup.PacemakerStart == TimeSpan.Zero, GarbledAsync),
+            .. Times(3, setup.HasSettleTimes && isLive, OversleptAsync),
+            .. Times(3, hasSides && setup.HasLeases, ClearedAsync),
             .. Times(7, isLive, NoRecordAsync),
             .. Times(4, elects, StuckAsync),
             .. Times(3, elects && Timing.Consensus > TimeSpan.FromSeconds(4), SpeechlessAsync),
             .. Times(2, elects, ForgettingAsync),
             .. Times(3, elects, ContestAsync),
-            .. Times(2, elects && hasSides, PauseAsync),
+            .. Times(4, elects && hasSides, PauseAsync),
             .. Times(9, setup.HasSettleTimes && isLive, StallAsync),
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
             .. Times(1, Cluster.Nodes.Length == 3 && setup.PacemakerStart is null, MinorityAsync),
@@ -143,6 +148,7 @@ internal sealed partial class Plot
             faults.ForgeKey(named, Glance * 12);
             await Scheduler.Sleep(Glance * 10);
             world.Checker.ExpectNamed(named);
+            world.Checker.ExpectObstacle(named);
         }
     }
 
@@ -216,8 +222,15 @@ internal sealed partial class Plot
     {
         await Scheduler.Sleep(Chance.Of(TimeSpan.Zero, world.Setup.TimeToCalm));
         world.WorkHangs = true;
-        Fault fault = Chance.Of(Fault.Resign, Fault.Terminate, Fault.Terminate, Fault.StoreIsAhead, Fault.DaemonStops);
-        faults.Apply(fault, world.Checker.Leader?.Node ?? Victim(), _token);
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        if (!world.Setup.HasHosts && Chance.OneIn(2))
+        {
+            faults.Apply(Fault.Starve, node, Chance.Seconds(3, 7));
+        }
+
+        Fault fault = Chance.Of(
+            Fault.Resign, Fault.Terminate, Fault.Terminate, Fault.StoreIsAhead, Fault.StoreIsAhead, Fault.DaemonStops);
+        faults.Apply(fault, node, _token);
         await Scheduler.Sleep(Glance * 12);
         world.WorkHangs = false;
     }
@@ -368,10 +381,18 @@ internal sealed partial class Plot
     }
 
     // The token stops for so long that the leader's work is told to stop, and often not so long that its lease ends.
-    // Or the leader resigns.
+    // Or the leader resigns, or its work is done.
     private async Task PauseAsync()
     {
         await Scheduler.Sleep(Glance * Chance.Of(0, 110, 110));
+        if (Chance.OneIn(4))
+        {
+            world.WorkIsDone = true;
+            await Scheduler.Sleep(Glance * 10);
+            world.WorkIsDone = false;
+            return;
+        }
+
         Node leads = world.Checker.Leader?.Node ?? Victim();
         Node other = Chance.Of([.. Cluster.Nodes.Where(node => node != leads)]);
         (Fault fault, Node node) =
@@ -403,7 +424,7 @@ internal sealed partial class Plot
     {
         if (Chance.OneIn(2))
         {
-            faults.FailCmap(Victim(), _token);
+            faults.TroubleCmap(Victim(), Symptom.Fails, _token);
         }
 
         faults.Apply(Fault.Reload, Victim(), default);

@@ -40,7 +40,7 @@ internal sealed class Setup
         HasExec = lack == Lack.None && Chance.OneIn(6);
         Assurances = HasExec && HasElection ? [] : Assurances;
         HasHosts = !HasExec && Chance.OneIn(5);
-        HasSettleTimes = !HasExec && !HasHosts && Chance.OneIn(4);
+        HasSettleTimes = !HasExec && !HasHosts && Chance.OneIn(3);
         HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(6);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
     }
@@ -121,7 +121,7 @@ internal sealed class Setup
         + $"hosts: {HasHosts}; exec: {HasExec}; work: {string.Join(' ', Habits.Distinct())}";
 
     private static VoteOption OptionFor(int nodes) =>
-        Chance.OneIn(40) ? VoteOption.NoProvider
+        Chance.OneIn(30) ? VoteOption.NoProvider
         : nodes == 2 ? Chance.Of(VoteOption.TwoNode, VoteOption.TwoNode, VoteOption.Device)
         : nodes == 4 ? Chance.Of(VoteOption.None, VoteOption.TieBreaker, VoteOption.UnequalVotes, VoteOption.Device)
         : nodes > 1 && Chance.OneIn(4) ? Chance.Of(VoteOption.WaitForAll, VoteOption.LastManStanding)

@@ -16,6 +16,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     private NodeSet _nodes;
     private Moment _newNodesAt;
 
+    // The nodes on which it last found leaders that Pacemaker has chosen.
+    private NodeSet _leadersSeen;
+
     // The group whose messages it gets.
     public string? Group => _isIn && !_hasLeft ? _self?.Group : null;
 
@@ -31,7 +34,13 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
     public bool HasClaimed { get; set; }
 
+    public bool HasSeenLeader => _leadersSeen - _nodes != _leadersSeen
+        && Scheduler.Now - Client.Process.WellSince > TimeSpan.FromSeconds(1)
+        && Scheduler.Now - _newNodesAt > TimeSpan.FromSeconds(1);
+
     public byte[]? LastMessage { get; private set; }
+
+    public Moment SentAt { get; private set; }
 
     public Moment JoinAskedAt { get; private set; }
 
@@ -109,7 +118,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             byte[] message = CpgMulticastRequest.Read(request).Message.ToArray();
             ElectionWord? word = Client.Candidate == this ? ElectionMessage.Read(message)?.Word : null;
             Checker.Sends(this, message);
-            LastMessage = message;
+            (LastMessage, SentAt) = (message, Scheduler.Now);
             if (word == ElectionWord.Claim)
             {
                 Checker.Claims(this);
@@ -131,6 +140,11 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         if (asked == Pacemaker.Controllers && Daemon.Groups.MembersOf(asked).Length == 0)
         {
             Client.HasFoundNoPacemaker = MayClaim = true;
+        }
+
+        if (asked == Pacemaker.Key)
+        {
+            _leadersSeen = NodeSet.Of(Daemon.Groups.MembersOf(asked).Select(static member => (int)member.NodeId.Value));
         }
 
         if (asked == UserProcess.Candidates)

@@ -16,10 +16,14 @@ internal enum FileTrouble
     NoDirectory,
     ReadOnly,
     DiskIsFull,
+    CannotBeCreated,
+
+    // It may be used, and holds a number that no election can have written.
+    Damaged,
 }
 
-// The files of tokens in a machine's /dev/shm. plant.sh gives this class to ElectionMemory in place of FileCalls and
-// RandomAccess.
+// The files of tokens in a machine's /dev/shm. plant.sh gives this class to ElectionMemory in place of the calls
+// for files.
 internal static class TokenFile
 {
     public const uint OwnUid = 1000;
@@ -29,8 +33,9 @@ internal static class TokenFile
     private const int First = 1;
     private const int Second = 2;
 
-    private static readonly byte[] MadeUp =
-        System.Text.Encoding.ASCII.GetBytes($" {Strangers.MadeUpToken:D20} {Strangers.MadeUpToken:D20}");
+    private static readonly byte[] MadeUp = Numbers(Strangers.MadeUpToken, Strangers.MadeUpToken);
+    private static readonly byte[][] Damaged =
+        [Numbers(long.MaxValue - 1, 1), Numbers(1, long.MaxValue - 1), Numbers(0, Strangers.MadeUpToken)];
 
     private static Machine Machine => Scheduler.Current!.Machine;
 
@@ -41,6 +46,8 @@ internal static class TokenFile
             ? default
             : (long.Parse(machine.File.AsSpan(..21), provider: null),
                 long.Parse(machine.File.AsSpan(21..), provider: null));
+
+    public static bool Exists(string path) => Machine.FileNames.Contains(Path.GetFileName(path));
 
     public static int OpenDirectory(SafeFileHandle? parent, string name, out SafeFileHandle directory)
     {
@@ -53,7 +60,9 @@ internal static class TokenFile
         Checker.Require(Trouble != FileTrouble.NoDirectory, $"{Scheduler.Current} uses a directory that is not open");
         int error = Trouble == FileTrouble.CannotBeOpened || (Trouble == FileTrouble.ReadOnly && canWrite)
             ? Errno.EACCES
-            : 0;
+            : Trouble is FileTrouble.None or FileTrouble.DiskIsFull or FileTrouble.CannotBeCreated && !Exists(name)
+                ? Errno.ENOENT
+                : 0;
         file = new SafeFileHandle(error != 0 ? -1 : name == UserProcess.Candidates ? First : Second, ownsHandle: false);
         if (error == 0)
         {
@@ -77,6 +86,7 @@ internal static class TokenFile
     {
         Checker.Require(!file.IsInvalid && !file.IsClosed, $"{Scheduler.Current} reads a file that is not open");
         byte[] content = Trouble is > FileTrouble.None and <= FileTrouble.NoStatus ? MadeUp
+            : Trouble == FileTrouble.Damaged ? Damaged[Scheduler.Current!.Number % Damaged.Length]
             : file.DangerousGetHandle() == First ? Machine.File
             : Machine.SecondFile;
         content.CopyTo(bytes);
@@ -90,8 +100,9 @@ internal static class TokenFile
             throw new IOException("No space left on device");
         }
 
-        Checker.Require(Trouble == FileTrouble.None, $"{Scheduler.Current} writes a file that it may not use");
-        if (Scheduler.Current!.IsDead)
+        Checker.Require(
+            Trouble is FileTrouble.None or FileTrouble.Damaged, $"{Scheduler.Current} writes a file that it may not use");
+        if (Scheduler.Current!.IsDead || Trouble == FileTrouble.Damaged)
         {
             return;
         }
@@ -104,6 +115,32 @@ internal static class TokenFile
         else
         {
             Machine.SecondFile = bytes;
+        }
+    }
+
+    private static byte[] Numbers(long atStart, long highestToken) =>
+        System.Text.Encoding.ASCII.GetBytes($" {atStart:D20} {highestToken:D20}");
+
+    internal sealed class Creation : IDisposable
+    {
+        public Creation(string path, FileStreamOptions options)
+        {
+            Checker.Require(
+                (int?)options.UnixCreateMode == OwnerMayWrite, $"{Scheduler.Current} makes a file that others may write");
+            if (Trouble == FileTrouble.CannotBeCreated)
+            {
+                throw new UnauthorizedAccessException("Permission denied");
+            }
+
+            // Another process can have made it just now.
+            if (!Machine.FileNames.Add(Path.GetFileName(path)) || Chance.OneIn(4))
+            {
+                throw new IOException("File exists");
+            }
+        }
+
+        public void Dispose()
+        {
         }
     }
 }

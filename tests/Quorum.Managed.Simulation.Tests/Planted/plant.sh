@@ -17,7 +17,7 @@ for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs; do
         # Scheduling/Kernel.cs and Model/Session.cs take the place of these.
         */ThisProcess.cs | */IpcConnector.cs | */SetupSocket.cs | */UnixSocket.cs) continue ;;
         */Transports/*/* | */DaemonTransport.cs | */ResponseSpinner.cs | */ConnectionResources.cs) continue ;;
-        */SocketWatcher.cs | */FailureExit.cs) continue ;;
+        */SocketWatcher.cs) continue ;;
     esac
     name=${file#"$src"/}
     IFS= read -rd '' "texts[$name]" <"$file" || true
@@ -80,6 +80,10 @@ for name in "${!texts[@]}"; do
     if [[ $name == */ElectionMemory.cs ]]; then
         file=Quorum.Managed.Simulation.Tests.TokenFile
         aliases="using FileCalls = $file; using RandomAccess = $file; using TrustedPeer = $file;"
+        aliases+=" using File = $file; using FileStream = $file.Creation;"
+    elif [[ $name == */FailureExit.cs || $name == */ConditionalWork.cs ]]; then
+        end=Quorum.Managed.Simulation.Tests.ExitPath
+        aliases="using AppDomain = $end; using Environment = $end; using Console = $end; using Libc = $end.Kernel;"
     elif [[ $name == Quorum.Managed.Cli/* ]]; then
         aliases='using Quorum.Managed.Programs;'
     fi

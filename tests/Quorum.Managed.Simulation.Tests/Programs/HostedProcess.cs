@@ -93,6 +93,7 @@ internal sealed class HostedProcess(World world, Node node, int number)
         Task call = service.ExecuteTask!;
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool hasFinished = call.IsCompletedSuccessfully && StoppingSince is null;
+        HasFailed |= call.IsFaulted;
         World.Checker.CallEnded(job, hasFinished, call.Exception?.InnerException);
         Stop();
     }

@@ -25,8 +25,8 @@ internal enum Habit
     // Waits before each step until there is time for it.
     WaitsForTime,
 
-    // Hears only now that the store has refused a write of its last term.
-    ReportsLate,
+    // Hears after some seconds that the store has seen its token before, and takes only a higher one.
+    IsRefused,
 
     // These three do so after some seconds.
     Returns,
@@ -127,7 +127,7 @@ internal sealed class Job
         (Leadership? before, Last) = (Last?.Term, stint);
         Habit habit = Chance.Of(World.Setup.Habits);
         habit = Process.IsBlind && habit is Habit.Polls or Habit.WaitsForTime ? Habit.HeedsToken : habit;
-        if (habit == Habit.ReportsLate && before?.FencingToken < term?.FencingToken && !Process.HasNewThreads)
+        if (before?.FencingToken < term?.FencingToken && !Process.HasNewThreads && Chance.OneIn(4))
         {
             ReportLate(stint, before);
         }
@@ -206,7 +206,18 @@ internal sealed class Job
                 Process.ReportRefusal(term, World.HighestStoredToken);
             }
 
-            if (Scheduler.Now > whimAt && World.HasWhims && habit is Habit.Returns or Habit.Throws or Habit.Resigns)
+            bool hasWhim = Scheduler.Now > whimAt && World.HasWhims;
+            if (hasWhim && habit == Habit.IsRefused && stint is { Source: LeaderSource.Election, RefusedAt: null })
+            {
+                Process.ReportRefusal(term!, term!.FencingToken);
+            }
+
+            if (World.WorkIsDone && Leads)
+            {
+                return true;
+            }
+
+            if (hasWhim && habit is Habit.Returns or Habit.Throws or Habit.Resigns)
             {
                 if (habit != Habit.Resigns || term is null)
                 {
@@ -230,11 +241,14 @@ internal sealed class Job
         }
 
         (TimeSpan step, Moment began) = (LeastGrace < World.Setup.LeastLeaseLeft ? LeastGrace : default, Scheduler.Now);
-        if (Chance.OneIn(20) && (!Leads || stint.Source == LeaderSource.Election))
+        if (Chance.OneIn(8) && (!Leads || stint.Source == LeaderSource.Election))
         {
             TimeSpan tooLong = World.Setup.Longest.Consensus;
             Task refused =
                 stint.Term?.WaitForTimeAsync(tooLong) ?? Process.Monitor!.WaitForLeaseAsync(tooLong, stint.Lost);
+            Checker.Require(
+                refused.IsCompleted || stint.Client.Steady is null || !Process.IsUndisturbedSince(began - tooLong),
+                $"{stint} waits for more time than a lease has");
             await refused.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Checker.AskedTooMuch(Process, refused);
         }

@@ -9,10 +9,12 @@ internal sealed class PlainProcess : UserProcess
 
     // Some programs never cancel their calls, and only dispose the monitor and the election.
     private readonly bool _onlyDisposes = Chance.OneIn(3);
+    private readonly bool _isCurious = Chance.OneIn(10);
+    private readonly Questions _questions;
     private Task? _disposal;
 
     public PlainProcess(World world, Node node, int number)
-        : base(world, node, number) => HasQuestions = Chance.OneIn(10);
+        : base(world, node, number) => _questions = new Questions(this, _isCurious);
 
     private bool IsStopping => StoppingSince is not null;
 
@@ -27,6 +29,8 @@ internal sealed class PlainProcess : UserProcess
         Post(() => Cancel(job, call), Runner.Thread);
         return true;
     }
+
+    public void Ask() => Post(_questions.AskSoon);
 
     protected override async Task RunProgramAsync()
     {
@@ -59,8 +63,8 @@ internal sealed class PlainProcess : UserProcess
         [
             .. Jobs.Select(CallAsync),
             Chance.OneIn(12) ? AskTooMuchAsync() : Task.CompletedTask,
-            HasQuestions ? new Questions(this).RunAsync(_stop.Token) : Task.CompletedTask,
-            HasQuestions && Election is not null ? new Observer(this).RunAsync(_stop.Token) : Task.CompletedTask,
+            _questions.RunAsync(_stop.Token),
+            _isCurious && Election is not null ? new Observer(this).RunAsync(_stop.Token) : Task.CompletedTask,
             World.Setup.HasTwoElections ? new SecondElection(this).RunAsync(_stop.Token) : Task.CompletedTask,
         ]);
         await (_disposal ??= DisposeAsync());

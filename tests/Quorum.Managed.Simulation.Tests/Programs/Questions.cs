@@ -1,8 +1,8 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// A part of a program that asks corosync itself, now and then: once, as quorum check does, or from several threads on
-// one connection, so that they meet in the request engine.
-internal sealed class Questions(UserProcess process)
+// A part of a program that asks corosync once, as quorum check does, whenever it is told to. A curious one also does so
+// now and then, or asks from several threads on one connection, or has a second monitor for a while.
+internal sealed class Questions(UserProcess process, bool isCurious)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
@@ -14,23 +14,31 @@ internal sealed class Questions(UserProcess process)
         FallBackToV0 = true,
     };
 
+    private TaskCompletionSource _wanted = new();
+
     private Checker Checker => process.World.Checker;
+
+    public void AskSoon() => _wanted.TrySetResult();
 
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
+            _wanted = new TaskCompletionSource();
+            await _wanted.Task
+                .WaitAsync(isCurious ? Chance.Seconds(0, 4) : System.Threading.Timeout.InfiniteTimeSpan, TimeProvider.System, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Moment asked = Scheduler.Now;
             try
             {
-                await (Chance.OneIn(2) ? AskOnceAsync(stop) : AskTogetherAsync(stop));
+                await (_wanted.Task.IsCompleted || Chance.OneIn(3) ? AskOnceAsync(stop)
+                    : Chance.OneIn(2) ? AskTogetherAsync(stop)
+                    : VisitAsync(stop));
             }
             catch (Exception e) when (e is QuorumException or OperationCanceledException)
             {
                 Checker.QuestionFailed(process, asked, e);
             }
-
-            await Job.PauseAsync(Chance.Seconds(0, 4), stop);
         }
     }
 
@@ -38,11 +46,30 @@ internal sealed class Questions(UserProcess process)
     {
         using CancellationTokenSource late = new(_options.ConnectTimeout, TimeProvider.System);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
-        Moment asked = Scheduler.Now;
-        List<string> blamed = [];
-        (SingleAnswer answer, _) =
-            await SingleQuestion.AskOnceAsync(_options, wantsMembers: Chance.OneIn(2), blamed.Add, limit.Token);
-        Checker.Answered(process, asked, answer, blamed);
+        Question question = new(process, Scheduler.Now, WantsMembers: Chance.OneIn(2), Blamed: []);
+        SingleAnswer? answer = null;
+        try
+        {
+            (answer, _) =
+                await SingleQuestion.AskOnceAsync(_options, question.WantsMembers, question.Blamed.Add, limit.Token);
+        }
+        finally
+        {
+            Checker.Ended(question, answer);
+        }
+    }
+
+    // It shares its beats with the program's own monitor.
+    private async Task VisitAsync(CancellationToken stop)
+    {
+        QuorumMonitorOptions options = new()
+        {
+            Connection = new() { SharedMemoryDirectory = process.QuestionClient.Directory },
+            MaxStaleness = (process.MonitorOptions ?? Setup.DefaultMonitor).MaxStaleness,
+        };
+        await using QuorumMonitor monitor = new(options);
+        monitor.Start();
+        await Job.PauseAsync(Chance.Seconds(0, 2), stop);
     }
 
     private async Task AskTogetherAsync(CancellationToken stop)
@@ -60,3 +87,6 @@ internal sealed class Questions(UserProcess process)
         }
     }
 }
+
+// Blamed: the services that a timeout would have named, one after the other.
+internal sealed record Question(UserProcess Process, Moment AskedAt, bool WantsMembers, List<string> Blamed);

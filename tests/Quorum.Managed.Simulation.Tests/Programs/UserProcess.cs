@@ -22,6 +22,7 @@ internal abstract class UserProcess : SimulatedProcess
         MonitorClient = new Client(this, "monitor");
         ElectionClient = new Client(this, "election") { IsElection = true };
         QuestionClient = new Client(this, "question");
+        ExitPath = new ExitPath(this);
         TokenInFile = world.Checker.TokenInFile(node.Machine);
         Setup setup = world.Setup;
         bool hasRareOptions = !setup.HasHosts && !setup.HasExec && Chance.OneIn(3);
@@ -78,6 +79,11 @@ internal abstract class UserProcess : SimulatedProcess
 
     public Client QuestionClient { get; }
 
+    public ExitPath ExitPath { get; }
+
+    // Whether one of its background services has failed.
+    public bool HasFailed { get; protected set; }
+
     public List<Session> Sessions { get; } = [];
 
     // Its last connection for each purpose, and those that the daemon has ended and that have no successor yet.
@@ -108,15 +114,13 @@ internal abstract class UserProcess : SimulatedProcess
     // A monitor with its lease and its followers, and an election with its lease, its two groups and Pacemaker's key.
     // The connections of a term under Pacemaker can still be open when the next attempt makes its own.
     public int MostConnections => (MonitorOptions is null ? 0 : 6) + (ElectionOptions is null ? 0 : 10)
-        + (World.Setup.HasTwoElections ? 8 : 0) + (HasQuestions ? 8 : 0);
+        + (World.Setup.HasTwoElections ? 8 : 0) + (this is PlainProcess ? 8 : 0);
 
     // Errors of its callbacks and handlers that UnobservedError has yet to get.
     public List<WorkException> Thrown { get; } = [];
 
     // How often it has heard that the file of tokens cannot be used.
     public int FileErrors { get; set; }
-
-    public bool HasQuestions { get; protected init; }
 
     // Since when requests of Questions have been open.
     public Moment? AskingSince { get; set; }
@@ -176,6 +180,11 @@ internal abstract class UserProcess : SimulatedProcess
         return error;
     }
 
+    // Whether its threads have run and its daemon has answered at once, in a seed whose bursts have not begun.
+    public bool IsUndisturbedSince(Moment time) =>
+        !World.HasHadBursts && WellSince < time
+        && Node.Daemon is { IsSteady: true } daemon && daemon.ServesSince < time && daemon.TroubledUntil < time;
+
     public int TakeDescriptor() => ++_lastDescriptor;
 
     public void Start() => Post(() =>
@@ -210,10 +219,9 @@ internal abstract class UserProcess : SimulatedProcess
         Exit();
     }
 
-    public void EndByLibrary()
+    public void Exit(int code)
     {
-        Story.Tell($"the library ends {this}");
-        World.Checker.EndedByLibrary(this);
+        Checker.Exits(this, code);
         Exit();
     }
 
@@ -284,7 +292,7 @@ internal abstract class UserProcess : SimulatedProcess
     private async Task RunAsync()
     {
         await RunProgramAsync();
-        Exit();
+        ExitPath.MainReturns();
     }
 
     private void Exit()

@@ -18,10 +18,10 @@ internal sealed class World
         Story.Tell(Setup.ToString());
         Cluster = new Cluster(Setup.Configuration);
         Cluster.LosesMessages = Chance.OneIn(4);
-        if (Setup.HasElection && Chance.OneIn(4))
+        if (Setup.HasElection && Chance.OneIn(3))
         {
             Node node = Chance.Of(Cluster.Nodes);
-            node.Machine.FileTrouble = Chance.Of(Enum.GetValues<FileTrouble>());
+            node.Machine.FileTrouble = Chance.OneIn(5) ? FileTrouble.Damaged : Chance.Of(Enum.GetValues<FileTrouble>());
             Story.Tell($"the file of tokens on {node}: {node.Machine.FileTrouble}");
         }
 
@@ -53,6 +53,9 @@ internal sealed class World
 
     // Whether all work that is told to stop outlives its grace.
     public bool WorkHangs { get; set; }
+
+    // Whether all work of leaders returns at its next step.
+    public bool WorkIsDone { get; set; }
 
     // Whether any work runs that has not been told to stop.
     public bool IsWorking => Processes.Exists(static process => process.IsWorking);
@@ -118,6 +121,9 @@ internal sealed class World
         Array.ForEach(nodes, node => StartLater(node, Chance.Seconds(0, 0.3)));
     }
 
+    // One program of this node asks corosync once.
+    public void Ask(Node node) => Processes.OfType<PlainProcess>().FirstOrDefault(one => one.Node == node)?.Ask();
+
     public void StopPrograms()
     {
         Story.Tell("all processes get SIGTERM, and are not started again");
@@ -160,6 +166,10 @@ internal sealed class World
         {
             Processes.FindAll(process => process.Node == node)
                 .ForEach(process => process.Post(() => Checker.Audit(process), Runner.Thread));
+            if (Chance.OneIn(Setup.Configuration.Option is VoteOption.Device or VoteOption.NoProvider ? 1 : 8))
+            {
+                Ask(node);
+            }
         }
     }
 

@@ -27,13 +27,3 @@ internal static class ThisProcess
 
     public static IDisposable DelayExit() => Stream.Null;
 }
-
-internal static class FailureExit
-{
-    public static void Force(string reason) => ((UserProcess)Scheduler.Current!).EndByLibrary();
-
-    public static void ReplaceSuccess()
-    {
-        // The simulation has no exit codes.
-    }
-}

@@ -42,6 +42,8 @@ internal sealed class Machine
 
     public byte[] SecondFile { get; set; } = [];
 
+    public HashSet<string> FileNames { get; } = new(StringComparer.Ordinal);
+
     public FileTrouble FileTrouble { get; set; }
 
     // The wall clock as it ran when that file was begun. Elections go by it until the machine is started again. Without
@@ -70,5 +72,6 @@ internal sealed class Machine
     {
         (_uptimeThen, Suspended) = (Chance.Seconds(20, 30) - Elapsed, default);
         (File, SecondFile, _movedSinceFile) = ([], [], default);
+        FileNames.Clear();
     }
 }

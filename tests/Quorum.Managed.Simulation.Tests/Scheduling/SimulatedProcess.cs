@@ -46,8 +46,13 @@ internal class SimulatedProcess(int number, Machine machine)
     // Since then, or from then on, its threads run.
     public Moment AwakeSince => _pausedUntil;
 
+    // The end of its last suspension within a step.
+    public Moment StoodStillAt { get; private set; }
+
     // The same for its thread pool.
     public Moment WellSince => Moment.Later(_pausedUntil, _starvedUntil);
+
+    public Moment StarvedSince { get; private set; }
 
     // Until then it can start no thread for a loss, and the library uses the pool for that.
     public Moment LacksThreadsUntil { get; set; }
@@ -122,6 +127,7 @@ internal class SimulatedProcess(int number, Machine machine)
     public void Starve(TimeSpan time, Action struck)
     {
         _struck = Scheduler.Now + time > WellSince ? struck : _struck;
+        StarvedSince = _starvedUntil < Scheduler.Now ? Scheduler.Now : StarvedSince;
         _starvedUntil = Moment.Later(_starvedUntil, Scheduler.Now + time);
     }
 
@@ -163,6 +169,7 @@ internal class SimulatedProcess(int number, Machine machine)
 
             Story.Tell($"{this} stands still within a step");
             Pause(time);
+            StoodStillAt = _pausedUntil;
             (_wantedPause, _leaseGoesOnUntil) = (null, sparesLease ? _pausedUntil : default);
             Scheduler.After(TimeSpan.Zero, () => then?.Invoke());
             return _pausedUntil - Scheduler.Now;

@@ -72,7 +72,7 @@ internal sealed class Timer(Action ring, Runner runner) : ITimer
     }
 }
 
-internal sealed class Thread(Action run)
+internal sealed class Thread(ThreadStart run)
 {
     public bool IsBackground { get; init; }
 
@@ -91,10 +91,15 @@ internal sealed class Thread(Action run)
             throw new InsufficientMemoryException();
         }
 
+        if (Name is "quorum exit")
+        {
+            ExitPath.CurrentDomain.StartThread();
+        }
+
         Checker.Require(
             Name is not "quorum expiry" || !ExpiryState.Current.IsWaiting,
             $"{Scheduler.Current} starts a second expiry thread");
-        Scheduler.Current!.StartThread(run);
+        Scheduler.Current!.StartThread(run.Invoke);
     }
 }
 
