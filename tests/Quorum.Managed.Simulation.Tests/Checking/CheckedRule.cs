@@ -332,7 +332,8 @@ internal sealed class CheckedRule(ElectionClock clock)
     private void CheckPace()
     {
         Checker.Require(
-            _unseenSince is not { } since || Process is not UserProcess process || !process.IsUndisturbedSince(since - Hold)
+            _unseenSince is not { } since || Process is not UserProcess process
+                || !process.IsUndisturbedSince(since - Hold)
                 || Scheduler.Now - since < TimeSpan.FromMilliseconds(40),
             $"{Process} acts on a message only {Scheduler.Now - _unseenSince} after it has read it");
         _unseenSince = null;

@@ -29,7 +29,8 @@ internal sealed partial class Checker
         double most = client.IsElection ? 16 + ((HasManyMonitors ? 8 : 2.5) * (Now - since).TotalSeconds)
             : (service == Service.Cmap ? 2 : 1) * (8 + ((Now - since) / (LastPause / 2)));
         Require(
-            count <= most || client == process.QuestionClient || (client.IsElection && HasManyMonitors),
+            count <= most || client == process.QuestionClient || client == process.SecondClient
+                || (client.IsElection && HasManyMonitors),
             $"{process} has tried {count} times in {Now - since} to connect to {service}");
     }
 

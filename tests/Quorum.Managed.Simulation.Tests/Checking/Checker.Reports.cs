@@ -34,7 +34,8 @@ internal sealed partial class Checker
             $"the timeout of {stint} blames a thread pool that was not starved");
         Require(
             Says(error, "starved") || stint.LeastGrace < Slack * 1.5 || !(process.StarvedSince < stint.ToldAt - Slack)
-                || !(stint.ToldAt + stint.Job.MostGrace < process.WellSince) || process.AwakeSince > process.StarvedSince
+                || !(stint.ToldAt + stint.Job.MostGrace < process.WellSince)
+                || process.AwakeSince > process.StarvedSince
                 || Now > process.WellSince + Slack,
             $"the timeout of {stint} does not say that the thread pool was starved");
     }

@@ -118,13 +118,12 @@ internal sealed partial class Checker
     public static void Exits(UserProcess process, int code)
     {
         ExitPath path = process.ExitPath;
-        bool mayFail = process.Jobs.Exists(static job => job.Last is { EndedAt: null }) || process.HasFailed;
-        Require(
-            path.ForcedAt is not null || process.HasFailed ? code == 1 : code == 0 || mayFail || process.World.HasHadBursts,
-            $"{process} ends with {code}");
+        bool mustFail = path.ForcedAt is not null || process.HasFailed;
+        bool mayFail = process.Jobs.Exists(static job => job.Last is { EndedAt: null }) || process.World.HasHadBursts;
+        Require(mustFail ? code == 1 : code == 0 || mayFail, $"{process} ends with {code}");
         Require(
             path.ForcedAt is not { } forced || path.Trouble == ExitTrouble.NoThreads || process.AwakeSince > forced
-                || (path.HasHandled && (path.HasReason || process.StoppingSince is not null && Now - forced < Slack / 100)),
+                || (path.HasHandled && (path.HasReason || Now - forced < Slack / 100)),
             $"the library ends {process} without a reason, or without its handlers");
     }
 

@@ -33,9 +33,14 @@ internal sealed partial class Checker(World world)
         object monitor, Client client, QuorumMonitorOptions options, QuorumSnapshot snapshot, QuorumSnapshot last)
     {
         UserProcess process = client.Process;
+        NoteCounts(process, options, snapshot, last);
+        if (client == process.SecondClient)
+        {
+            return;
+        }
+
         CheckSnapshot(client, options, snapshot, last);
         CheckReason(monitor, client, snapshot, last);
-        NoteCounts(process, options, snapshot, last);
         client.HasHadMonitor = true;
         if (!client.IsElection || options.Assurance == QuorumAssurance.Leased)
         {

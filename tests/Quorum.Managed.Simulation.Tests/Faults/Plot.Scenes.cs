@@ -35,7 +35,7 @@ internal sealed partial class Plot
             .. Times(2, elects, MixedSourcesAsync),
             .. Times(4, true, WithoutCmapAsync),
             .. Times(5, setup.PacemakerStart == TimeSpan.Zero, GarbledAsync),
-            .. Times(3, setup.HasSettleTimes && isLive, OversleptAsync),
+            .. Times(3, setup.HasSecondMonitors || (setup.HasSettleTimes && isLive), OversleptAsync),
             .. Times(3, hasSides && setup.HasLeases, ClearedAsync),
             .. Times(7, isLive, NoRecordAsync),
             .. Times(4, elects, StuckAsync),

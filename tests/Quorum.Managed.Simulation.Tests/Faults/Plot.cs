@@ -13,6 +13,13 @@ internal sealed partial class Plot(World world, Faults faults)
         Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs, Fault.StrangerSpeaks,
     ];
 
+    private static readonly Fault[] Gaps =
+    [
+        Fault.DaemonStalls, Fault.DaemonStalls, Fault.DaemonStallsCutOff, Fault.MachineSleeps, Fault.MachineSleeps,
+        Fault.Suspend, Fault.CutOff, Fault.ClockIsSet, Fault.ConnectionBreaks, Fault.ConnectionBreaks,
+        Fault.DaemonStops, Fault.DaemonIsSlow, Fault.ServiceIsSlow, Fault.ServiceFails, Fault.Reload,
+    ];
+
     private readonly Fault[] _mix = Mix(world.Setup);
     private readonly TimeSpan _token = world.Setup.Configuration.Timing.Token;
 
@@ -42,6 +49,11 @@ internal sealed partial class Plot(World world, Faults faults)
 
             await (world.Setup.HasLeases && world.IsWorking && Chance.OneIn(2) ? LastMomentsAsync() : BurstAsync());
             await (Chance.OneIn(2) ? UntilWellAsync() : Scheduler.Sleep(Chance.UpTo(_token * 2)));
+        }
+
+        if (world.Setup.HasSecondMonitors || world.Setup.Assurances.Contains(QuorumAssurance.Live))
+        {
+            await GapsAsync();
         }
 
         if (Chance.OneIn(4))
@@ -97,6 +109,18 @@ internal sealed partial class Plot(World world, Faults faults)
         {
             faults.Apply(Chance.Of(Chance.OneIn(2) ? _mix : Brief), Chance.OneIn(2) ? node : Victim(), Length());
             await Scheduler.Sleep(Chance.UpTo(Glance * 3 / count));
+        }
+    }
+
+    // One gap after the other on one node, each before the last one has been judged.
+    private async Task GapsAsync()
+    {
+        Node node = Victim();
+        for (int count = Chance.Of(3, 6, 12); count > 0; count--)
+        {
+            TimeSpan time = Length();
+            faults.Apply(Chance.Of(Gaps), node, time);
+            await Scheduler.Sleep(Chance.Of(Chance.UpTo(time), time + Chance.UpTo(Glance * 10)));
         }
     }
 

@@ -42,6 +42,7 @@ internal sealed class Setup
         HasHosts = !HasExec && Chance.OneIn(5);
         HasSettleTimes = !HasExec && !HasHosts && Chance.OneIn(3);
         HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(6);
+        HasSecondMonitors = !HasExec && Chance.OneIn(4);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
     }
 
@@ -81,6 +82,8 @@ internal sealed class Setup
     public bool HasExec { get; }
 
     public bool HasTwoElections { get; }
+
+    public bool HasSecondMonitors { get; }
 
     // Whether Live monitors have a RecoverySettleTime.
     public bool HasSettleTimes { get; }

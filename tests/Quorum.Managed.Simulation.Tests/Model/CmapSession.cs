@@ -66,6 +66,10 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
 
     private CmapValue? Find(string key)
     {
+        // Two readers at a time would switch the map under each other.
+        Checker.Require(
+            key.StartsWith("stats.", StringComparison.Ordinal) == (_map == CmapMap.Statistics),
+            $"{Client.Process} looks for {key} in the wrong map");
         if (_map == CmapMap.Statistics)
         {
             if (key is "stats.schedmiss.0.timestamp")

@@ -59,7 +59,8 @@ internal sealed class Pacemaker(World world)
         _chosen is { HasStalled: false, Votes.IsQuorate: true } chosen && chosen == process.Node.Daemon
         && process.Machine.Suspended == TimeSpan.Zero && !_hasSeenElection;
 
-    public bool HasGarbled(Node node) => _garbledUntil > Scheduler.Now && _stoppingSince is null && _chosen?.Node == node;
+    public bool HasGarbled(Node node) =>
+        _garbledUntil > Scheduler.Now && _stoppingSince is null && _chosen?.Node == node;
 
     // pcs resource move. Returns whether the resource ran.
     public bool TryMove()

@@ -82,7 +82,9 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 
         if (id == QuorumRequestIds.TrackStart)
         {
-            (_tracks, Client.Process.ConnectedAt, Client.Tracker) = (true, Scheduler.Now, this);
+            bool isMain = Client != Client.Process.SecondClient && Client != Client.Process.QuestionClient;
+            (_tracks, Client.Tracker) = (true, this);
+            Client.Process.ConnectedAt = isMain ? Scheduler.Now : Client.Process.ConnectedAt;
             (TrackedAt, Client.Trackers) = (Scheduler.Now, Client.Trackers + 1);
             Client.FirstRing = (Daemon.Totem.Ring, Daemon.IsSynchronising);
 

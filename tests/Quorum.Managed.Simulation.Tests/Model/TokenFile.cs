@@ -101,7 +101,8 @@ internal static class TokenFile
         }
 
         Checker.Require(
-            Trouble is FileTrouble.None or FileTrouble.Damaged, $"{Scheduler.Current} writes a file that it may not use");
+            Trouble is FileTrouble.None or FileTrouble.Damaged,
+            $"{Scheduler.Current} writes a file that it may not use");
         if (Scheduler.Current!.IsDead || Trouble == FileTrouble.Damaged)
         {
             return;
@@ -126,7 +127,8 @@ internal static class TokenFile
         public Creation(string path, FileStreamOptions options)
         {
             Checker.Require(
-                (int?)options.UnixCreateMode == OwnerMayWrite, $"{Scheduler.Current} makes a file that others may write");
+                (int?)options.UnixCreateMode == OwnerMayWrite,
+                $"{Scheduler.Current} makes a file that others may write");
             if (Trouble == FileTrouble.CannotBeCreated)
             {
                 throw new UnauthorizedAccessException("Permission denied");

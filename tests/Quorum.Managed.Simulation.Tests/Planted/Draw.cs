@@ -45,8 +45,17 @@ internal static class Draw
         ["||"] = "&&",
     };
 
+    private static readonly Dictionary<string, string> OtherMethods = new(StringComparer.Ordinal)
+    {
+        ["Max"] = "Min",
+        ["Min"] = "Max",
+        ["Any"] = "All",
+        ["All"] = "Any",
+    };
+
     // Changes the files under src, and prints a line for each change.
-    public static void Run(int seed, int count, string src)
+    // isOther: only the changes that OtherChangesOf makes.
+    public static void Run(int seed, int count, string src, bool isOther)
     {
         SyntaxTree[] trees =
         [
@@ -65,7 +74,8 @@ internal static class Draw
         [
             .. trees.Where(tree => Folders.Any(folder =>
                     tree.FilePath.StartsWith($"{src}/Quorum.Managed/{folder}/", StringComparison.Ordinal)))
-                .SelectMany(static tree => tree.GetRoot().DescendantNodes(CanBeSwitched)).SelectMany(ChangesOf),
+                .SelectMany(static tree => tree.GetRoot().DescendantNodes(CanBeSwitched))
+                .SelectMany(node => isOther ? OtherChangesOf(node) : ChangesOf(node)),
         ];
 
         Chance.Begin(seed);
@@ -111,16 +121,7 @@ internal static class Draw
             yield return new Change(node, "removed", "if (!SWITCH) { SAME }");
         }
 
-        ExpressionSyntax? condition = node switch
-        {
-            IfStatementSyntax statement => statement.Condition,
-            WhileStatementSyntax loop => loop.Condition,
-            ConditionalExpressionSyntax choice => choice.Condition,
-            WhenClauseSyntax clause => clause.Condition,
-            CatchFilterClauseSyntax filter => filter.FilterExpression,
-            _ => null,
-        };
-        if (condition is not (null or LiteralExpressionSyntax))
+        if (ConditionOf(node) is { } condition and not LiteralExpressionSyntax)
         {
             yield return new Change(condition, "inverted", "((SAME) != SWITCH)");
         }
@@ -139,6 +140,53 @@ internal static class Draw
         {
             string text = other == "||" ? "(SWITCH || (SAME))" : "(!SWITCH && (SAME))";
             yield return new Change(part, "dropped", text);
+        }
+    }
+
+    private static ExpressionSyntax? ConditionOf(SyntaxNode? node) => node switch
+    {
+        IfStatementSyntax statement => statement.Condition,
+        WhileStatementSyntax loop => loop.Condition,
+        ConditionalExpressionSyntax choice => choice.Condition,
+        WhenClauseSyntax clause => clause.Condition,
+        CatchFilterClauseSyntax filter => filter.FilterExpression,
+        _ => null,
+    };
+
+    // The conditions and operators that ChangesOf leaves alone.
+    private static IEnumerable<Change> OtherChangesOf(SyntaxNode node)
+    {
+        if (node == ConditionOf(node.Parent))
+        {
+            yield break;
+        }
+
+        string? other = node switch
+        {
+            LiteralExpressionSyntax { Token.Value: bool value } => value ? "false" : "true",
+            BinaryExpressionSyntax { OperatorToken.Text: "??" } choice => $"{choice.Right}",
+            PrefixUnaryExpressionSyntax { OperatorToken.Text: "!" } not => $"{not.Operand}",
+            AssignmentExpressionSyntax { OperatorToken.Text: "??=" or "|=" or "&=" } assignment =>
+                $"{assignment.Left} = {assignment.Right}",
+            InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax member } call
+                when OtherMethods.TryGetValue(member.Name.Identifier.Text, out string? name) =>
+                $"{member.Expression}.{name}{call.ArgumentList}",
+            _ => null,
+        };
+        bool isOfAwait = node.Parent?.Parent?.Parent is InvocationExpressionSyntax
+        {
+            Expression: MemberAccessExpressionSyntax { Name.Identifier.Text: "ConfigureAwait" },
+        };
+        if (other is not null && !isOfAwait && !node.Ancestors().OfType<ParameterSyntax>().Any())
+        {
+            yield return node.Parent is ExpressionStatementSyntax statement
+                ? new Change(statement, "becomes =", $"if (SWITCH) {{ {other}; }} else {{ SAME }}")
+                : new Change(node, $"becomes {other.Split('\n')[0]}", $"(SWITCH ? ({other}) : (SAME))");
+        }
+
+        if (node is IsPatternExpressionSyntax)
+        {
+            yield return new Change(node, "inverted", "((SAME) != SWITCH)");
         }
     }
 

@@ -4,6 +4,7 @@
 #
 #   draw.sh SEED COUNT DIRECTORY    DIRECTORY/changes.txt lists the changes, and found.txt what became of each.
 #                                   A COUNT of 4000 takes all changes, and one to two hours
+#   draw.sh --other SEED COUNT ...  changes other things: true, false, !, is, ??, ??=, |=, &=, Min, Max, Any, All
 #   draw.sh --unit DIRECTORY N...   runs the unit tests with each of these changes. 0 is no change
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -35,6 +36,12 @@ run_unit_tests() { # CHANGE PROJECT...
     printf '%s\t%s\n' "$1" "$result"
 }
 
+kinds=usual
+if [[ ${1-} == --other ]]; then
+    kinds=other
+    shift
+fi
+
 if [[ ${1-} == --unit && $# -ge 3 ]]; then
     cd "$2"
     projects=(Quorum.Managed.Tests Quorum.Managed.Testing.Tests Quorum.Managed.Hosting.Tests)
@@ -49,11 +56,11 @@ elif [[ $# == 3 && $1 == [0-9]* && $2 == [1-9]* ]]; then
     copy=$(cd "$3" && pwd)
     git -C "$root" ls-files -z | tar -C "$root" --null -T - -c | tar -C "$copy" -x
     build "$root/$simulation"
-    dotnet "$root/$program" --draw "$1" "$2" "$copy/src" >"$copy/changes.txt"
+    dotnet "$root/$program" --draw "$1" "$2" "$copy/src" "$kinds" >"$copy/changes.txt"
     cd "$copy"
     build "$simulation"
     dotnet "$program" --drawn "$2" | tee found.txt
 else
-    sed -n '2,7s/^# \?//p' "$0" >&2
+    sed -n '2,8s/^# \?//p' "$0" >&2
     exit 2
 fi

@@ -64,6 +64,7 @@ internal sealed class PlainProcess : UserProcess
             .. Jobs.Select(CallAsync),
             Chance.OneIn(12) ? AskTooMuchAsync() : Task.CompletedTask,
             _questions.RunAsync(_stop.Token),
+            World.Setup.HasSecondMonitors ? new SecondMonitor(this).RunAsync(_stop.Token) : Task.CompletedTask,
             _isCurious && Election is not null ? new Observer(this).RunAsync(_stop.Token) : Task.CompletedTask,
             World.Setup.HasTwoElections ? new SecondElection(this).RunAsync(_stop.Token) : Task.CompletedTask,
         ]);

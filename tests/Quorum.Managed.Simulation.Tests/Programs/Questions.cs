@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Simulation.Tests;
 
 // A part of a program that asks corosync once, as quorum check does, whenever it is told to. A curious one also does so
-// now and then, or asks from several threads on one connection, or has a second monitor for a while.
+// now and then, or asks from several threads on one connection, so that they meet in the request engine.
 internal sealed class Questions(UserProcess process, bool isCurious)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
@@ -25,15 +25,13 @@ internal sealed class Questions(UserProcess process, bool isCurious)
         while (!stop.IsCancellationRequested)
         {
             _wanted = new TaskCompletionSource();
-            await _wanted.Task
-                .WaitAsync(isCurious ? Chance.Seconds(0, 4) : System.Threading.Timeout.InfiniteTimeSpan, TimeProvider.System, stop)
+            TimeSpan pause = isCurious ? Chance.Seconds(0, 4) : System.Threading.Timeout.InfiniteTimeSpan;
+            await _wanted.Task.WaitAsync(pause, TimeProvider.System, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Moment asked = Scheduler.Now;
             try
             {
-                await (_wanted.Task.IsCompleted || Chance.OneIn(3) ? AskOnceAsync(stop)
-                    : Chance.OneIn(2) ? AskTogetherAsync(stop)
-                    : VisitAsync(stop));
+                await (_wanted.Task.IsCompleted || Chance.OneIn(2) ? AskOnceAsync(stop) : AskTogetherAsync(stop));
             }
             catch (Exception e) when (e is QuorumException or OperationCanceledException)
             {
@@ -57,19 +55,6 @@ internal sealed class Questions(UserProcess process, bool isCurious)
         {
             Checker.Ended(question, answer);
         }
-    }
-
-    // It shares its beats with the program's own monitor.
-    private async Task VisitAsync(CancellationToken stop)
-    {
-        QuorumMonitorOptions options = new()
-        {
-            Connection = new() { SharedMemoryDirectory = process.QuestionClient.Directory },
-            MaxStaleness = (process.MonitorOptions ?? Setup.DefaultMonitor).MaxStaleness,
-        };
-        await using QuorumMonitor monitor = new(options);
-        monitor.Start();
-        await Job.PauseAsync(Chance.Seconds(0, 2), stop);
     }
 
     private async Task AskTogetherAsync(CancellationToken stop)

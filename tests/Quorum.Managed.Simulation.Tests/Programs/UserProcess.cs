@@ -22,6 +22,7 @@ internal abstract class UserProcess : SimulatedProcess
         MonitorClient = new Client(this, "monitor");
         ElectionClient = new Client(this, "election") { IsElection = true };
         QuestionClient = new Client(this, "question");
+        SecondClient = new Client(this, "second");
         ExitPath = new ExitPath(this);
         TokenInFile = world.Checker.TokenInFile(node.Machine);
         Setup setup = world.Setup;
@@ -79,6 +80,8 @@ internal abstract class UserProcess : SimulatedProcess
 
     public Client QuestionClient { get; }
 
+    public Client SecondClient { get; }
+
     public ExitPath ExitPath { get; }
 
     // Whether one of its background services has failed.
@@ -114,7 +117,7 @@ internal abstract class UserProcess : SimulatedProcess
     // A monitor with its lease and its followers, and an election with its lease, its two groups and Pacemaker's key.
     // The connections of a term under Pacemaker can still be open when the next attempt makes its own.
     public int MostConnections => (MonitorOptions is null ? 0 : 6) + (ElectionOptions is null ? 0 : 10)
-        + (World.Setup.HasTwoElections ? 8 : 0) + (this is PlainProcess ? 8 : 0);
+        + (World.Setup.HasTwoElections ? 8 : 0) + (this is PlainProcess ? 10 : 0);
 
     // Errors of its callbacks and handlers that UnobservedError has yet to get.
     public List<WorkException> Thrown { get; } = [];
@@ -170,6 +173,7 @@ internal abstract class UserProcess : SimulatedProcess
     public Client ClientAt(string directory) =>
         directory == MonitorClient.Directory ? MonitorClient
         : directory == ElectionClient.Directory ? ElectionClient
+        : directory == SecondClient.Directory ? SecondClient
         : QuestionClient;
 
     // For code of the program that the library calls, and whose error no call can return. A host logs such errors.

@@ -31,9 +31,9 @@ internal static class Command
         }
 
         // For Planted/draw.sh.
-        if (arguments is [Draw.Argument, var seed, var drawn, var src])
+        if (arguments is [Draw.Argument, var seed, var drawn, var src, var kinds])
         {
-            Draw.Run(Number(seed), Math.Min(Number(drawn), Planted.MostDrawn), src);
+            Draw.Run(Number(seed), Math.Min(Number(drawn), Planted.MostDrawn), src, isOther: kinds is "other");
             return 0;
         }
 

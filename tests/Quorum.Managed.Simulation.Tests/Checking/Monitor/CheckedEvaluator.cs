@@ -43,9 +43,11 @@ internal sealed class CheckedEvaluator
         _clock.Take(() => _evaluator.Connected(startedAt, noProvider));
         _rule.Connected(startedAt, hasProvider: noProvider is null);
         _pace.Connected(startedAt);
+        QuorumUnknownReason due =
+            noProvider is null ? QuorumUnknownReason.Starting : QuorumUnknownReason.NoQuorumProvider;
         Checker.Require(
-            Snapshot.UnknownReason == QuorumUnknownReason.Stopped || (Snapshot.Error == noProvider
-                && Snapshot.UnknownReason == (noProvider is null ? QuorumUnknownReason.Starting : QuorumUnknownReason.NoQuorumProvider)),
+            Snapshot.UnknownReason == QuorumUnknownReason.Stopped
+                || (Snapshot.UnknownReason == due && Snapshot.Error == noProvider),
             $"{_process} has connected, and is {Snapshot}");
     }
 
@@ -77,7 +79,7 @@ internal sealed class CheckedEvaluator
         MonitorFacts facts = Take(
             () => _evaluator.Answered(isYes, sentAt, notifications, token, stall),
             () => _rule.Answered(isYes, sentAt, notifications, token, stall));
-        _pace.Answered(sentAt, stall, facts.Plan);
+        _pace.Answered(isYes, sentAt, stall, facts.Plan);
         _clock.Require(
             token?.Error is null || _options.Assurance != QuorumAssurance.Leased || Snapshot.Error is not null
                 || Snapshot.UnknownReason is QuorumUnknownReason.Stale or QuorumUnknownReason.Stopped,
@@ -93,7 +95,8 @@ internal sealed class CheckedEvaluator
             $"{_process} does not say that corosync has not answered");
     }
 
-    public void ProofRead(ProofResult result) => Take(() => _evaluator.ProofRead(result), () => _rule.ProofRead(result));
+    public void ProofRead(ProofResult result) =>
+        Take(() => _evaluator.ProofRead(result), () => _rule.ProofRead(result));
 
     public void ConfigurationRead(DaemonConfiguration read) =>
         Take(() => _evaluator.ConfigurationRead(read), () => _rule.ConfigurationRead(read));

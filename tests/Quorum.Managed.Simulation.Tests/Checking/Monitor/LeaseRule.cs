@@ -14,7 +14,7 @@ internal sealed class LeaseRule(TimeSpan margin, RuleClock clock)
     // Whether the whole configuration was read after the newest notification.
     private bool _isCurrent;
 
-    // Of the present connection. The last is null before the first reading of the counters.
+    // Of the present connection.
     private RingProof? _proof;
     private Moment? _start;
     private bool _hasGroupError;
@@ -85,7 +85,9 @@ internal sealed class LeaseRule(TimeSpan margin, RuleClock clock)
     // "A proof counts only for its own ring, when the daemon has confirmed that this ring is quorate and its members
     // are exclusive."
     public void IsExclusive(ulong ring) => _start =
-        _proof?.Ring.Sequence == ring && _hadStatistics && !IsRefused ? Moment.Later(_start, _proof.Value.Start) : _start;
+        _proof?.Ring.Sequence == ring && _hadStatistics && !IsRefused
+            ? Moment.Later(_start, _proof.Value.Start)
+            : _start;
 
     public void CheckPlan(MonitorFacts facts)
     {
@@ -94,7 +96,7 @@ internal sealed class LeaseRule(TimeSpan margin, RuleClock clock)
         TimeSpan? late = _hasGroupError ? null : (clock.Now - _proof?.Start ?? Spread) - interval;
         clock.Require(
             RuleClock.AreSame(lease.WaitEnd, Wait.End),
-            $"{Scheduler.Current} ends the wait of its ring in {lease.WaitEnd - clock.Now}, not {Wait.End - clock.Now}");
+            $"{Scheduler.Current} ends its wait in {lease.WaitEnd - clock.Now}, not {Wait.End - clock.Now}");
         clock.Require(
             lease.MessageInterval == interval && facts.LeastLeaseLeft == (IsRefused ? null : LeastLeft),
             $"{Scheduler.Current} sends a pair every {lease.MessageInterval}, or relies on another renewal");

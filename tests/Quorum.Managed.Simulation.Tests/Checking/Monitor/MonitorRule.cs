@@ -40,7 +40,8 @@ internal sealed class MonitorRule(QuorumMonitorOptions options, RuleClock clock)
             return;
         }
 
-        ReportedQuorum quorum = news is QuorumChanged v1 ? ReportedQuorum.Of(v1) : ReportedQuorum.Of((QuorumChangedV0)news);
+        ReportedQuorum quorum =
+            news is QuorumChanged v1 ? ReportedQuorum.Of(v1) : ReportedQuorum.Of((QuorumChangedV0)news);
         (link.Quorum, link.Answer, link.KnowsVotes) = (quorum, null, false);
         link.RingAfter = link.IsListNewer ? link.RingAfter : link.ListedAfter;
         _lease?.Wait.Reported(quorum.RingSequence, quorum.Members, null, quorum.Quorate);
@@ -97,10 +98,12 @@ internal sealed class MonitorRule(QuorumMonitorOptions options, RuleClock clock)
             !now.IsQuorate || now.LeaseEnd == _lease?.End?.Ticks * TimeSpan.NanosecondsPerTick,
             $"the lease of {Scheduler.Current} does not end the consensus timeout less the margin after its proof");
         clock.Require(
-            !now.IsQuorate || _lease is not null || now.Basis == (_gap.IsOpen || due.IsChanging ? last.Basis : _gap.Basis),
+            !now.IsQuorate || _lease is not null
+                || now.Basis == (_gap.IsOpen || due.IsChanging ? last.Basis : _gap.Basis),
             $"the yes of {Scheduler.Current} does not rest on {now.Basis}");
         clock.Require(
-            (facts.Answer, facts.Newest?.Sequence) == (link.Answer, link.List?.RingId.Sequence ?? link.Quorum?.RingSequence),
+            (facts.Answer, facts.Newest?.Sequence)
+                == (link.Answer, link.List?.RingId.Sequence ?? link.Quorum?.RingSequence),
             $"{Scheduler.Current} has lost corosync's last answer, or its newest ring");
         clock.Require(
             link.KnowsVotes ? _lease is not null || !facts.Plan.ReadConfiguration : facts.Plan.ReadConfiguration,
@@ -134,7 +137,8 @@ internal sealed class MonitorRule(QuorumMonitorOptions options, RuleClock clock)
         if (link.Answer is null || link.IsListNewer)
         {
             QuorumUnknownReason? reason =
-                link is { IsListNewer: true, HasLost: true } && _votes?.HasDevice == true ? QuorumUnknownReason.AwaitingDevice
+                link is { IsListNewer: true, HasLost: true } && _votes?.HasDevice == true
+                    ? QuorumUnknownReason.AwaitingDevice
                 : last.UnknownReason == QuorumUnknownReason.Settling ? QuorumUnknownReason.Settling
                 : last.State == QuorumState.Unknown ? QuorumUnknownReason.Starting
                 : last.IsQuorate && _lease is { Runs: false } ? _lease.ReasonForNone

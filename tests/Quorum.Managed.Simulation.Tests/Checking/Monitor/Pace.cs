@@ -26,7 +26,8 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
     public void HasOverslept()
     {
         Checker.Require(
-            process.WellSince > _disconnected?.TrueAt || process.Machine.WakesAt > _disconnected?.TrueAt - options.MaxStaleness,
+            process.WellSince > _disconnected?.TrueAt
+                || process.Machine.WakesAt > _disconnected?.TrueAt - options.MaxStaleness,
             $"{process} takes an ordinary pause for a gap");
         _hasOverslept = true;
     }
@@ -43,7 +44,8 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
     // The timer of the expiry, or a reader of the state, has had the monitor look at the time.
     public void Expired(QuorumSnapshot last, QuorumSnapshot now)
     {
-        (Moment since, int count) = clock.Now - _needlessExpiries.Since < TimeSpan.FromSeconds(5) ? _needlessExpiries : (clock.Now, 0);
+        (Moment since, int count) =
+            clock.Now - _needlessExpiries.Since < TimeSpan.FromSeconds(5) ? _needlessExpiries : (clock.Now, 0);
         _needlessExpiries = (since, count + (now.State == last.State ? 1 : 0));
         Checker.Require(count < 20, $"{process} looks again and again for an end that has not come");
     }
@@ -59,7 +61,7 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
             $"{process} takes back what it has said only {late} after its end");
     }
 
-    public void Answered(Moment sentAt, StallReading? stall, ProbePlan plan)
+    public void Answered(bool isYes, Moment sentAt, StallReading? stall, ProbePlan plan)
     {
         if (_last is { } last && process.IsUndisturbedSince(last.TrueAt))
         {
@@ -83,8 +85,9 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
         }
 
         Checker.Require(
-            stall is not { } read || sentAt == read.AskedAt || sentAt - read.AskedAt > options.EffectiveProbeInterval,
-            $"{process} asks again, although it has read the record in time");
+            stall is not { } read
+                || (sentAt == read.AskedAt ? isYes : sentAt - read.AskedAt > options.EffectiveProbeInterval),
+            $"{process} reads the record after a no, or asks again although it has read the record in time");
         _last = (sentAt, clock.Now, Scheduler.Now - (clock.Now - sentAt) - AtOnce, plan, stall is not null, _hasNews);
         _hasNews = false;
     }
