@@ -142,6 +142,8 @@ internal sealed class SharedTerm : IActingPeriod
                 return false;
             }
 
+            // The term goes on, so an earlier pause of its work no longer says why it ends.
+            StaysCandidate = false;
             _users++;
             return true;
         }

@@ -131,9 +131,11 @@ internal sealed partial class Checker
             return;
         }
 
+        // It first waits for a notice of its own that is to be sent again.
         Require(
-            board.EndedAt is not { } ended || process.RaisedLeader is null || !HadTime(process.WellSince, ended, Now)
-                || board.Client.Process.Sessions.Exists(one => one is CpgSession && one.MadeAt > ended),
+            board.EndedAt is not { } ended || process.RaisedLeader is null
+                || Now < Moment.Later(process.WellSince, ended) + ElectionPause + Slack
+                || process.Sessions.Exists(one => one is CpgSession && one.MadeAt > ended),
             $"{process} has lost its board, and still names a leader");
         Require(
             process.Jobs.FindAll(static job => job.Leads) is not [{ Last.EndedAt: { } idle }] || board.HasEnded

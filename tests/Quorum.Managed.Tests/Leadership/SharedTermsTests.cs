@@ -65,4 +65,21 @@ public sealed class SharedTermsTests
         _source.Give(token);
         return Wait.ForAsync(_terms.EnterAsync(null, CancellationToken.None));
     }
+
+    [Test]
+    public async Task Term_whose_work_has_paused_and_begun_again_is_given_up_when_its_calls_end()
+    {
+        FakeTerm fake = new(1, null);
+        SharedTerm term = new("billing", fake);
+        Assert.That(term.TryEnter(), Is.True);
+        term.StaysCandidate = true;
+        term.Leave();
+        Assert.That(term.TryEnter(), Is.True);
+
+        term.Leave();
+        term.Leave();
+        await term.Ended;
+
+        Assert.That(fake.StaysCandidate, Is.False);
+    }
 }
