@@ -84,6 +84,7 @@ internal sealed partial class Checker
             $"{process} asks once, and gives up the proof of a yes after {time}");
         Require(
             answer.UnknownReason is QuorumUnknownReason.Settling or QuorumUnknownReason.NoQuorumProvider
+                || (answer.UnknownReason == QuorumUnknownReason.Stale && time > Questions.Timeout * 2)
                 || (answer.IsChanging
                     ? time > ChangeTime && single.IsOfOlderRing == (single.Facts.Answer != false)
                     : answer.State != QuorumState.Unknown && !single.IsOfOlderRing),

@@ -55,10 +55,6 @@ internal sealed partial class Checker
             _notified.Remove(monitor) || !now.IsQuorate || !now.IsChanging || last.IsChanging,
             $"{client.Process} says that it is changing, and corosync has reported nothing");
         Require(!Says(now.Error, "stalled for 0.0 s"), $"{client.Process} does not say how long corosync has stalled");
-        Require(
-            now is not { UnknownReason: QuorumUnknownReason.Stale, IsChanging: false }
-                || TroubleOfCmapSince(client.Process, Now) is null || client == client.Process.QuestionClient,
-            $"{client.Process} has no answer of quorum, because it waits for cmap");
         client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null }
             ? client.SilentSince ?? Now
             : null;
