@@ -262,7 +262,7 @@ internal sealed partial class Checker
             Require(client.MessagesBack >= 3, $"{process} leads before the others are sure to know its token");
             Require(
                 process is not PlainProcess
-                    || process.FileErrors > 0 == 
+                    || process.FileErrors > 0 ==
                     (process.Machine.FileTrouble is not (FileTrouble.None or FileTrouble.Damaged)),
                 $"{process} does not report that it cannot use the file of tokens");
             NoteWitnesses(process, token);

@@ -76,9 +76,10 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
             Checker.Require(
                 asked < Moment.Later(last.At, due) + AtOnce, $"{process} asks {asked - due} later than it is to");
 
-            // docs/design.md: the monitors of a process ask together.
+            // The monitors of a process ask together. A question after one that has waited for cmap is overdue.
             Checker.Require(
                 _hasNews || last.HadNews || last.Plan is not { Lease: null, ReadStalls: false } || interval <= Beat * 2
+                    || !process.IsUndisturbedSince(last.TrueAt - options.MaxStaleness)
                     || stall is not null || sentAt.Ticks % Beat.Ticks < AtOnce.Ticks
                     || (sentAt + TimeSpan.FromMilliseconds(5)).Ticks % Beat.Ticks < AtOnce.Ticks,
                 $"{process} does not ask at the beat");
