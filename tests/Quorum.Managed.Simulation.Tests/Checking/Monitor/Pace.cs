@@ -3,15 +3,18 @@ namespace Quorum.Managed.Simulation.Tests;
 // The promises about when one monitor asks, and about the times that it gives to its news. They are the machine's.
 internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, RuleClock clock)
 {
+    // After so many notifications a monitor asks, even if more are waiting.
+    private const int LargestBatch = 64;
+
     // For the threads and the requests of a process and a daemon that are well.
     private static readonly TimeSpan AtOnce = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(100);
 
     // The last answer of this connection. TrueAt: the true time a little before its question.
-    private (Moment SentAt, Moment At, Moment TrueAt, ProbePlan Plan, bool HasRecord, bool HadNews)? _last;
+    private (Moment SentAt, Moment At, Moment TrueAt, ProbePlan Plan, bool HasRecord, int News)? _last;
     private (Moment At, Moment TrueAt)? _disconnected;
     private (Moment Since, int Count) _needlessExpiries;
-    private bool _hasNews;
+    private int _news;
     private bool _hasOverslept;
 
     public void Connected(Moment startedAt)
@@ -35,8 +38,10 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
     // "The monitor dates each one to the last moment at which none was waiting."
     public void Notified(Moment sentAfter)
     {
-        Checker.Require(!(sentAfter < _last?.SentAt), $"{process} dates a notification before its last question");
-        _hasNews = true;
+        Checker.Require(
+            !(sentAfter < _last?.SentAt) || _last.Value.News >= LargestBatch,
+            $"{process} dates a notification before its last question");
+        _news++;
     }
 
     public void NotAnswered() => _last = null;
@@ -68,7 +73,7 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
             TimeSpan interval = last.Plan.Within < options.EffectiveProbeInterval
                 ? last.Plan.Within.Value
                 : options.EffectiveProbeInterval;
-            Moment due = last.Plan.ReadStalls && !last.HasRecord && stall is not null && !_hasNews
+            Moment due = last.Plan.ReadStalls && !last.HasRecord && stall is not null && _news == 0
                 ? last.At
                 : last.SentAt + interval;
             due = last.Plan.Lease?.WaitEnd is { } end && end > last.At && end < due ? end : due;
@@ -78,7 +83,7 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
 
             // The monitors of a process ask together. A question after one that has waited for cmap is overdue.
             Checker.Require(
-                _hasNews || last.HadNews || last.Plan is not { Lease: null, ReadStalls: false } || interval <= Beat * 2
+                _news + last.News > 0 || last.Plan is not { Lease: null, ReadStalls: false } || interval <= Beat * 2
                     || !process.IsUndisturbedSince(last.TrueAt - options.MaxStaleness)
                     || stall is not null || sentAt.Ticks % Beat.Ticks < AtOnce.Ticks
                     || (sentAt + TimeSpan.FromMilliseconds(5)).Ticks % Beat.Ticks < AtOnce.Ticks,
@@ -89,8 +94,8 @@ internal sealed class Pace(UserProcess process, QuorumMonitorOptions options, Ru
             stall is not { } read
                 || (sentAt == read.AskedAt ? isYes : sentAt - read.AskedAt > options.EffectiveProbeInterval),
             $"{process} reads the record after a no, or asks again although it has read the record in time");
-        _last = (sentAt, clock.Now, Scheduler.Now - (clock.Now - sentAt) - AtOnce, plan, stall is not null, _hasNews);
-        _hasNews = false;
+        _last = (sentAt, clock.Now, Scheduler.Now - (clock.Now - sentAt) - AtOnce, plan, stall is not null, _news);
+        _news = 0;
     }
 
     // "A gap is ... a pause of the monitor itself."
