@@ -45,6 +45,12 @@ internal static class HungHost
             return 0;
         }
 
+        if (args is [ExitTests.Argument, var scene])
+        {
+            ExitTests.Play(scene);
+            return 0;
+        }
+
         await RunAsync(args);
         return 0;
     }

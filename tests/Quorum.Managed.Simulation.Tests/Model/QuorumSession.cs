@@ -146,10 +146,14 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             Node node = Daemon.Node;
             TimeSpan? time = Client.Published?.Options.RecoverySettleTime
                 ?? (node.Cluster.Configuration.IsOld ? node.Timing.Exclusion + TimeSpan.FromSeconds(1) : null);
+
+            // With a RecoverySettleTime, a connection that is made after a stall knows nothing of it.
+            Moment? watchedSince = Client.Published?.Options.RecoverySettleTime is not null
+                && Daemon.Outdated is (_, _, true) ? TrackedAt : Client.FirstConnectedAt;
             bool isOutdated = Daemon.Outdated is var (ring, wokeAt, isRecorded) && ring == Daemon.Totem.Ring
                 && (isRecorded || !(Client.FirstConnectedAt > wokeAt && Daemon.Totem.CountedTokenAt > wokeAt))
                 && (time is not { } settle
-                    || (Client.FirstConnectedAt <= wokeAt && question.At - wokeAt < settle * 0.8))
+                    || (watchedSince <= wokeAt && question.At - wokeAt < settle * 0.8))
                 && (Client.Readings.KnowsTiming || question.At - wokeAt < TimeSpan.FromSeconds(29))
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
                 && (Daemon.WasClockSetInStall ? node.Machine.WallClockSetAt : _clockSetBefore) <= wokeAt;

@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
@@ -38,6 +39,40 @@ public sealed class AskOnceTests : SimulatorFixture
         Assert.CatchAsync<QuorumException>(
             () => AskAsync(options with { ConnectTimeout = TimeSpan.FromMilliseconds(100) }, wantsMembers: true));
         Assert.That(_blamed, Is.EqualTo((string[])["cmap", "cmap"]));
+    }
+
+    // Only a socket with corosync's name is suspected of being a corosync 2.x, which cmap is then asked about.
+    [TestCase(true, false, 1)]
+    [TestCase(false, true, 0)]
+    [NonParallelizable]
+    public async Task Version_is_not_asked_of_a_daemon_that_has_statistics_or_is_said_to_be_new(
+        bool hasCmap, bool isSaidToBeNew, int connections)
+    {
+        OldDaemonProbe.Forget();
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("once");
+        try
+        {
+            await using QuorumSimulator node = QuorumSimulator.Start(
+                new() { Address = IpcAddress.Path(Path.Combine(folder.FullName, "quorum")), Outgoing = this });
+            if (!hasCmap)
+            {
+                File.Delete(Path.Combine(folder.FullName, "cmap"));
+            }
+
+            int most = 0;
+            Refuses = (_, _) =>
+            {
+                most = Math.Max(most, node.Cluster.Services.Single(static one => one.Name == "cmap").Sessions.Length);
+                return null;
+            };
+            QuorumConnectionOptions options = PatientOptions.At(node.Endpoint);
+            QuorumConnection asked = await AskAsync(options with { AssumeModelV1 = isSaidToBeNew }, wantsMembers: true);
+            Assert.That((asked.Model, most), Is.EqualTo((QuorumModel.V1, connections)));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     private async Task<QuorumConnection> AskAsync(QuorumConnectionOptions options, bool wantsMembers) =>

@@ -236,6 +236,49 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(lease.Current, Is.Null);
     }
 
+    [Test]
+    public async Task Process_that_is_elected_while_its_last_work_learns_of_a_higher_token_is_elected_again()
+    {
+        ElectionTerm first = await LeadAsync();
+        Time.Jump(TimeSpan.FromMinutes(1));
+        await PassUntilAsync(() => first.IsLost, "the loss");
+        await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        _ = await PassUntilAsync(HearAsync(witness, ElectionWord.Lead, times: 4), "its messages that it leads");
+
+        ulong seen = first.Token * 2;
+        Task<ElectionTerm?> leading = _member.LeadAsync(new(seen, null, _reports.Enqueue), CancellationToken.None);
+        Assert.That((await PassUntilAsync(leading, "a term"))?.Token, Is.GreaterThan(seen));
+    }
+
+    [Test]
+    public async Task Each_candidacy_is_told_once_that_nothing_is_in_its_way()
+    {
+        _ = await LeadAsync();
+        ConcurrentQueue<Exception?> reports = [];
+        Task leading = _member.LeadAsync(new(0, null, reports.Enqueue), CancellationToken.None);
+        for (int tick = 0; tick < 3; tick++)
+        {
+            await TimerAsync(0.1);
+            Time.Advance(Second / 10);
+        }
+
+        await Wait.UntilAsync(() => !reports.IsEmpty, "the first report");
+        await _member.DisposeAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        Assert.That(reports, Is.EqualTo(new Exception?[] { null }));
+    }
+
+    // The next message of the leader would save the token too.
+    [Test]
+    public async Task Fencing_token_is_saved_before_its_term_begins()
+    {
+        Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Drops = (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id) && leading.IsCompleted;
+        ElectionTerm term = (await PassUntilAsync(leading, "a term"))!;
+        using ElectionMemory memory = ElectionMemory.Open(OptionsAt(1).Connection.SharedMemoryDirectory, Name);
+        Assert.That(memory.Recall(Time.GetUtcNow(), Time.Now()).HighestToken, Is.EqualTo(term.Token));
+    }
+
     private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
         Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, word) && --times == 0, $"the message {word}");
 

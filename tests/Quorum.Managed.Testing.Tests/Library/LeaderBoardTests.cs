@@ -84,6 +84,21 @@ public sealed class LeaderBoardTests : SimulatorFixture
         Assert.CatchAsync<QuorumException>(() => PassUntilAsync(joining, "the error"));
     }
 
+    [Test]
+    public async Task Key_is_followed_again_only_after_a_pause()
+    {
+        string key = ElectionGroups.NamedByPacemaker(Name);
+        Nodes[1].SetKey(key, CmapValue.Of("version=1 token=7 since=1"));
+        await using LeaderElection observer = await ObserveAsync();
+        await Wait.UntilAsync(() => observer.Leader is not null, "the leader");
+
+        int answers = 0;
+        Refuses = (service, _) => service == "cmap" && ++answers == 1 ? CorosyncError.Access : null;
+        Nodes[1].SetKey(key, CmapValue.Of("version=1 token=8 since=2"));
+        await TimerAsync(1);
+        await Wait.UntilAsync(() => ConnectionsTo("cmap") == 0, "the end of the connection");
+    }
+
     private async Task<LeaderElection> ObserveAsync()
     {
         await using CpgConnection witness = await CpgConnection.ConnectAsync(At(3));

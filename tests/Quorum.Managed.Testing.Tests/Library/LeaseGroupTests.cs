@@ -1,4 +1,6 @@
+using System.Net.Sockets;
 using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
@@ -79,6 +81,32 @@ public sealed class LeaseGroupTests
 
             File.Move(groups + ".away", groups);
             Assert.That((await Wait.ForAsync(monitor.WaitForQuorumAsync(), "the lease")).Error, Is.Null);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Test]
+    public async Task Group_of_a_lease_asks_for_the_smallest_rings()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("lease");
+        try
+        {
+            string groups = Path.Combine(folder.FullName, "cpg");
+            await using QuorumSimulator simulator =
+                QuorumSimulator.Start(new() { Address = IpcAddress.Path(Path.Combine(folder.FullName, "quorum")) });
+            File.Delete(groups);
+            using Socket listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            listener.Bind(new UnixDomainSocketEndPoint(groups));
+            listener.Listen();
+
+            await using QuorumMonitor monitor = Start(simulator, QuorumAssurance.Leased);
+            await using NetworkStream client = new(await Wait.ForAsync(listener.AcceptAsync()), ownsSocket: true);
+            byte[] request = new byte[ConnectRequest.Size];
+            await client.ReadExactlyAsync(request);
+            Assert.That(ConnectRequest.Read(request).MaxMessageSize, Is.EqualTo(WireLimits.MinMaxMessageSize));
         }
         finally
         {

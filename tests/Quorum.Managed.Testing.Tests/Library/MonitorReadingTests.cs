@@ -173,4 +173,99 @@ public sealed class MonitorReadingTests : SimulatorFixture
 
         await TimerAsync(TimeSpan.FromDays(1).TotalSeconds);
     }
+
+    // Each attempt to connect doubles the pause after a failure, which begins with 0.1 s.
+    [Test]
+    public async Task Reading_that_succeeds_shortens_the_next_pause()
+    {
+        int attempts = 0;
+        using DaemonRecords records = new(At(1), Wait.Bound, (options, map, token) => ++attempts == 10
+            ? throw new QuorumConnectException(CorosyncError.TryAgain, Ipc.Errno.EAGAIN, Ipc.IpcStage.Connect, "No.")
+            : CmapConnection.ConnectAsync(options, map, token));
+        while ((await Task.WhenAny(records.ReadStallAsync(default).AsTask())).Exception is null)
+        {
+            records.Dispose();
+        }
+
+        Quiet.For(TimeSpan.FromSeconds(0.2));
+        Assert.That(await records.ReadStallAsync(default), Is.Not.Null);
+    }
+
+    // The clock stands still.
+    [Test]
+    public async Task Votes_are_read_when_only_the_expected_votes_are_reported()
+    {
+        using CancellationTokenSource stop = new();
+        ConcurrentQueue<ServiceReading> readings = [];
+        Task running = new VotesFollower(new() { Connection = At(1) }, Time, readings.Enqueue).RunAsync(stop.Token);
+        await Wait.UntilAsync(() => !readings.IsEmpty, "the first votes");
+
+        Drops = static (service, id) => (service, id) == ("votequorum", VoteQuorumChangedEvent.Id);
+        Nodes.Cluster.SetExpectedVotes(4);
+        await Wait.UntilAsync(() => readings.Last() is VotesReading { Votes.Expected: 4 }, "the new votes");
+        await stop.CancelAsync();
+        await Wait.ForAsync(running);
+    }
+
+    [Test]
+    public async Task Stranger_in_the_group_of_a_lease_is_remembered_when_a_later_message_is_lost()
+    {
+        await using CpgConnection own = await JoinAsync(1, Name);
+        await using CpgConnection stranger = await JoinAsync(2, Name);
+        PairSender sender = new(own, Time);
+        TimeSpan interval = TimeSpan.FromSeconds(1);
+        Task never = new TaskCompletionSource().Task;
+        using CancellationTokenSource limit = new(Wait.Bound);
+        RingProof? proof = null;
+        while (proof is null)
+        {
+            proof = await sender.StepAsync(interval, never, limit.Token);
+        }
+
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        Time.Advance(interval);
+        _ = await sender.StepAsync(interval, never, limit.Token);
+        Time.Advance(TimeSpan.FromMinutes(1));
+        Assert.ThrowsAsync<IOException>(() => sender.StepAsync(interval, never, limit.Token).AsTask());
+    }
+
+    [Test]
+    public async Task Start_of_the_tracking_has_a_span_and_a_question_has_none()
+    {
+        ConcurrentQueue<string> spans = [];
+        using ActivityListener listener = new()
+        {
+            ShouldListenTo = static source => source.Name == QuorumTelemetry.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = span => spans.Enqueue(span.Tags.Any(tag => tag.Value == Name) ? span.DisplayName : ""),
+        };
+        ActivitySource.AddActivityListener(listener);
+        using MonitorIdentity identity = MonitorIdentity.Take(Name);
+        QuorumMonitorOptions options = new() { Identity = identity, MaxStaleness = Wait.Bound, Connection = At(1) };
+        await using IMonitorConnection monitor = await MonitorConnection.ConnectAsync(options, Time, default);
+        await monitor.TrackStartAsync(default);
+        _ = await monitor.GetQuorateAsync(default);
+        Assert.That(spans, Has.One.Contains("trackstart").And.None.Contains("getquorate"));
+    }
+
+    // The third counter that is read is that of commits. A ring is formed right after it.
+    [Test]
+    public async Task Counter_of_commits_falls_back_on_that_of_rings_only_if_it_is_missing([Values] bool isMissing)
+    {
+        using DaemonRecords records = new(At(1), Wait.Bound);
+        _ = await records.ReadTokenAsync(default);
+        int answers = 0;
+        Refuses = (_, _) =>
+        {
+            if (++answers == 3)
+            {
+                Nodes.Cluster.Leave(3);
+            }
+
+            return answers == 3 && isMissing ? CorosyncError.NotExist : null;
+        };
+        TokenState read = (await records.ReadTokenAsync(default))!.Value;
+        Assert.That(read.CommitEntered, Is.EqualTo(isMissing ? read.OperationalEntered : read.GatherEntered));
+        Assert.That(read.OperationalEntered, Is.GreaterThan(read.GatherEntered));
+    }
 }

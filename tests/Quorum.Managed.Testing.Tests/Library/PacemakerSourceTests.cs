@@ -29,8 +29,9 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Term_is_lost_with_its_daemon_and_its_process_joins_the_group_again()
     {
         ILeaderTerm term = await LeadAsync();
+        SafeHandle first = term.Presence!;
         Nodes.Cluster.Kill(1);
-        await Wait.UntilAsync(() => term.IsLost && term.Presence is null, "the loss");
+        await Wait.UntilAsync(() => term.IsLost && term.Presence is null && first.IsClosed, "the loss");
         Nodes.Cluster.Join(1);
         await PassUntilAsync(() => term.Presence is not null, "the next join");
         await term.EndAsync(staysCandidate: false);
@@ -97,6 +98,23 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await Wait.UntilAsync(() => term.IsLost, "the loss");
         await PassUntilAsync(() => term.Presence is { } next && next != first, "the next join");
         await term.EndAsync(staysCandidate: false);
+    }
+
+    // It looks every 0.5 s. The term of 2 s and the margin of 0.1 s count from the first look that finds nobody.
+    [Test]
+    public async Task Chosen_process_waits_for_the_term_and_the_margin_of_a_candidate_that_has_gone()
+    {
+        await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        Nodes[1].SetKey(Key, Chosen);
+        ConcurrentQueue<(bool HasSeenIt, Moment At)> looks = [];
+        Task<ILeaderTerm> leading = new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(
+            new(0, null, problem => looks.Enqueue((problem?.Message.Contains("elects") == true, Time.Now()))), default);
+        await PassUntilAsync(() => looks.Count(static look => look.HasSeenIt) > 1, "the reason");
+        await candidate.LeaveAsync();
+
+        await (await PassUntilAsync(leading, "the term")).EndAsync(staysCandidate: false);
+        Assert.That(
+            looks.Last().At - looks.Last(static look => look.HasSeenIt).At, Is.AtLeast(TimeSpan.FromSeconds(2.6)));
     }
 
     private Task<ILeaderTerm> LeadAsync()

@@ -153,6 +153,26 @@ public sealed class ExpiryThreadTests
         Assert.That(threads.Distinct().Count(), Is.EqualTo(1));
     }
 
+    [Test]
+    public async Task Timer_that_is_put_off_while_the_thread_reads_the_clock_does_not_run()
+    {
+        Counter counter = new();
+        SuspendedClock time = new();
+        using IExpiryTimer timer = ExpiryThread.Create(time, counter.Count);
+        TaskCompletionSource putOff = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        time.ReadByExpiry = () =>
+        {
+            time.ReadByExpiry = null;
+            timer.SetTo(time.Now() + TimeSpan.FromDays(1));
+            putOff.SetResult();
+        };
+        timer.SetTo(time.Now());
+
+        await Wait.ForAsync(putOff.Task);
+        await OtherTimerAsync();
+        Assert.That(counter.Runs, Is.Zero);
+    }
+
     // By its end, the thread has looked at all earlier timers twice.
     private static async Task OtherTimerAsync()
     {
@@ -172,9 +192,15 @@ public sealed class ExpiryThreadTests
 
         public override long TimestampFrequency => 1;
 
+        public Action? ReadByExpiry { get; set; }
+
         public void SuspendAt(int reading) => _readingsLeft = reading;
 
-        public override long GetTimestamp() => Interlocked.Decrement(ref _readingsLeft) > 0 ? 0 : 60;
+        public override long GetTimestamp()
+        {
+            (ExpiryThread.IsCurrent ? ReadByExpiry : null)?.Invoke();
+            return Interlocked.Decrement(ref _readingsLeft) > 0 ? 0 : 60;
+        }
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(static _ => { }, null, dueTime, period);

@@ -63,8 +63,11 @@ public sealed class PeriodWorkTests
             },
             new SuspendableTimeProvider());
 
+        // The token must be cancelled with the end of the work, which is before the last reading of the loss.
+        bool wasCancelled = false;
+        period.LossRead = () => wasCancelled = token.IsCancellationRequested;
         Assert.That(await Wait.ForAsync(work.RunAsync(period, default)), Is.False);
-        Assert.That(token.IsCancellationRequested, Is.True);
+        Assert.That(wasCancelled);
     }
 
     // The clock of a test says nothing about the thread pool.
@@ -244,6 +247,30 @@ public sealed class PeriodWorkTests
         }
     }
 
+    [TestCase(true, false, true)]
+    [TestCase(true, true, false)]
+    [TestCase(false, false, false)]
+    public async Task Grace_of_real_work_does_not_run_out_in_a_debugger(bool isDebugged, bool isSimulated, bool waits)
+    {
+        SuspendableTimeProvider time = new();
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource end = new();
+        PeriodWork work = new(_ => Task.WhenAll(stop.CancelAsync(), end.Task), Second, false, time, null)
+        {
+            Owner = time,
+            IsDebugged = () => isDebugged,
+        };
+        Task run = work.RunAsync(new Period { IsSimulated = isSimulated }, stop.Token);
+        await Wait.UntilAsync(() => time.IsArmed(Second, Second), "the timer of the grace");
+        time.Advance(Second);
+        await Wait.UntilAsync(() => run.IsCompleted || time.IsArmed(TimeSpan.Zero, Second / 10), "the next look");
+
+        end.SetResult();
+        Assert.That(
+            () => Wait.ForAsync(run),
+            waits ? Throws.InstanceOf<OperationCanceledException>() : Throws.InstanceOf<TimeoutException>());
+    }
+
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
         new(work, Second, stopsInTime: false, time, null) { Owner = time };
 
@@ -258,9 +285,19 @@ public sealed class PeriodWorkTests
 
         public CancellationToken Lost => default;
 
-        public bool IsLost { get; set; }
+        public Action? LossRead { get; set; }
 
-        public bool IsSimulated => true;
+        public bool IsLost
+        {
+            get
+            {
+                LossRead?.Invoke();
+                return field;
+            }
+            set;
+        }
+
+        public bool IsSimulated { get; init; } = true;
 
         public TimeSpan? LeastLeft => null;
 

@@ -147,6 +147,21 @@ public sealed class ModelFallbackTests(bool is2x)
         }
     }
 
+    [Test]
+    public async Task Monitor_of_model_V0_learns_that_such_a_daemon_keeps_no_record_of_stalls()
+    {
+        using MonitorIdentity identity = MonitorIdentity.Take("old");
+        QuorumMonitorOptions options = new()
+        {
+            Identity = identity,
+            MaxStaleness = Wait.Bound,
+            Connection = Options with { Model = QuorumModel.V0 },
+        };
+        await using IMonitorConnection monitor =
+            await MonitorConnection.ConnectAsync(options, TimeProvider.System, default);
+        Assert.That(await monitor.ReadStallAsync(default), Is.Null);
+    }
+
     private QuorumConnectionOptions Options => new()
     {
         Endpoint = QuorumEndpoint.Path(_daemon.Path),

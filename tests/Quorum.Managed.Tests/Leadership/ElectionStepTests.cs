@@ -220,6 +220,17 @@ public sealed class ElectionStepTests
         Assert.That(Step(3), Is.Null);
     }
 
+    [Test]
+    public void Head_start_of_the_last_leader_is_not_given_again_after_a_claim_that_was_lost()
+    {
+        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        _ = Step(6);
+        Assert.That(Step(6.5)?.Word, Is.EqualTo(ElectionWord.Claim));
+        _ = _rule.Step(At(7), null);
+        _rule.GiveUp();
+        Assert.That(Step(7)?.Word, Is.EqualTo(ElectionWord.Claim));
+    }
+
     private static Moment At(double seconds) => new Moment(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);
 
     private ElectionMessage? Step(double seconds) =>

@@ -512,6 +512,31 @@ public sealed class LeaderElectionTests
         Assert.CatchAsync<ArgumentException>(() =>
             LeaderElection.GetLeadersAsync(NoDaemon.Connection with { RequestTimeout = TimeSpan.FromSeconds(-5) }));
 
+    // The disposal reaches the call on the thread pool, so each round is a race.
+    [Test]
+    public async Task Work_that_is_stopped_while_its_election_is_disposed_does_not_look_like_a_lost_term()
+    {
+        for (int round = 0; round < 200; round++)
+        {
+            bool? hasFinished = await RunAndDisposeAsync(static (term, dispose, _) =>
+            {
+                term.Lose();
+                dispose();
+            });
+            Assert.That(hasFinished, Is.Null);
+        }
+    }
+
+    // The token of finished work is cancelled before its call returns.
+    [Test]
+    public async Task Work_that_has_finished_just_before_the_disposal_has_finished()
+    {
+        for (int round = 0; round < 500; round++)
+        {
+            Assert.That(await RunAndDisposeAsync(static (_, dispose, lost) => lost.Register(dispose)), Is.True);
+        }
+    }
+
     private sealed class ContextClock(AsyncLocal<string> local) : TimeProvider
     {
         public TaskCompletionSource<string?> SeenByFirstTimer { get; } =
@@ -521,6 +546,28 @@ public sealed class LeaderElectionTests
         {
             _ = SeenByFirstTimer.TrySetResult(local.Value);
             return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
+
+    // What the call returns; null if it says that the election was disposed.
+    private async Task<bool?> RunAndDisposeAsync(Action<FakeTerm, Action, CancellationToken> work)
+    {
+        await using LeaderElection election = new("billing", NoDaemon, null, (_, _, _) => _source) { Observes = false };
+        FakeTerm term = _source.Give(token: 1);
+        Task<bool> run = election.RunWhileLeaderAsync(
+            (leadership, lost) =>
+            {
+                work(term, () => _ = election.DisposeAsync().AsTask(), lost);
+                return Task.CompletedTask;
+            },
+            new() { Restart = false, Grace = Wait.Bound });
+        try
+        {
+            return await Wait.ForAsync(run);
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
         }
     }
 }

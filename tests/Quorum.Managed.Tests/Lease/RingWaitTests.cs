@@ -140,6 +140,17 @@ public sealed class RingWaitTests
         Assert.That(exit.LastTokenBy, Is.Null);
     }
 
+    [Test]
+    public void Ring_without_the_majority_does_not_become_exclusive_by_another_yes([Values] bool isV0)
+    {
+        NodeList two = LeaseScene.Nodes(1, 2);
+        Report(9, two, at: 0);
+        _ = End();
+        _wait.Notified(isV0 ? new QuorumChangedV0(true, 9, two) : new QuorumChanged(true, RingOf(9), two), At(20));
+        Report(13, Three, at: 30);
+        Assert.That(End(), Is.EqualTo(At(41)));
+    }
+
     private static Moment At(double seconds) => new((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
 
     private static RingId RingOf(ulong sequence) => new(new NodeId(1), sequence);

@@ -291,6 +291,37 @@ public sealed class MonitorEvaluatorTests : EvaluatorFixture
         Assert.That(evaluator.Snapshot.UnknownReason, Is.EqualTo(QuorumUnknownReason.Settling));
     }
 
+    [Test]
+    public void Timeout_begins_a_gap_although_another_error_follows_it([Values] bool endsConnection)
+    {
+        MakeQuorate();
+        Evaluator.NotAnswered(new QuorumException(CorosyncError.Timeout, Errno.ETIMEDOUT, IpcStage.Request, "Late."));
+        if (endsConnection)
+        {
+            Evaluator.Disconnected(new IOException("Gone."));
+            Evaluator.Connected(Time.Now());
+            Notify(A, All, true);
+        }
+        else
+        {
+            Evaluator.NotAnswered(new IOException("Refused."));
+        }
+
+        Answer(true);
+        Expect(QuorumState.Unknown, QuorumUnknownReason.Settling);
+    }
+
+    [Test]
+    public void Refused_question_stays_the_error_while_the_yes_is_settling()
+    {
+        MakeQuorate();
+        Evaluator.Suspect();
+        Answer(true);
+        IOException refusal = new("Refused.");
+        Evaluator.NotAnswered(refusal);
+        Assert.That((Now.UnknownReason, Now.Error), Is.EqualTo((QuorumUnknownReason.Settling, refusal)));
+    }
+
     private void Settle()
     {
         for (int i = 0; i < 5; i++)

@@ -129,6 +129,102 @@ public sealed class MonitorSessionTests
         await Wait.UntilAsync(() => _daemon.IsFollowed, "the wish for messages");
     }
 
+    // The clock stands still, and the record of stalls is read only after a pause.
+    [Test]
+    public async Task No_does_not_wait_for_the_record_of_stalls()
+    {
+        _daemon.Quorate = false;
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Live);
+        await Wait.UntilAsync(() => monitor.Current.State == QuorumState.Inquorate, "the no");
+    }
+
+    [Test]
+    public async Task Notification_during_the_reading_of_the_record_is_confirmed_at_once()
+    {
+        _daemon.Asked = () =>
+        {
+            _daemon.Asked = null;
+            _daemon.Say(true, Ring, LeaseScene.All);
+        };
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Live);
+        await Wait.UntilAsync(() => _time.IsArmed(Step, Step), "the pause before the record");
+        _time.Advance(Step);
+        await _daemon.WaitAnswersAsync(2);
+    }
+
+    [Test]
+    public async Task Questions_leave_no_waits_for_a_notification_behind()
+    {
+        await using QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await PassUntilAsync(() => _daemon.Answers > 5, "some answers");
+        Assert.That(_daemon.Waits, Is.EqualTo(1));
+    }
+
+    // The clock stands still.
+    [Test]
+    public async Task Connection_to_cmap_ends_with_the_reading_of_the_votes()
+    {
+        await using QuorumMonitor monitor = Start(QuorumAssurance.None);
+        await Wait.UntilAsync(() => _daemon.EndedReadings > 0, "the end of the first reading");
+        TaskCompletionSource listed = new();
+        _daemon.VotesListed = listed.Task;
+        _daemon.Tell(new QuorumChanged(true, Ring, LeaseScene.All));
+        await Wait.UntilAsync(() => _daemon.VoteReadings > 1, "the next reading of the votes");
+
+        int ended = _daemon.EndedReadings;
+        listed.SetResult();
+        await Wait.UntilAsync(() => _daemon.EndedReadings > ended, "the end of that reading");
+    }
+
+    [Test]
+    public async Task Timeouts_are_read_once_for_each_question_while_a_stall_is_in_doubt()
+    {
+        _daemon.Stall = new StallRecord(_time.GetUtcNow(), TimeSpan.FromSeconds(10));
+        int readings = 0;
+        int most = 0;
+        _daemon.Asked = () => readings = 0;
+        _daemon.Reads = () => most = Math.Max(most, ++readings);
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Live);
+        await PassUntilAsync(() => _daemon.Answers > 5, "some answers");
+        Assert.That(most, Is.EqualTo(1));
+    }
+
+    // The clock stands still. A result that is replaced makes the next question due.
+    [Test]
+    public async Task Timeouts_are_not_read_for_messages_that_have_proved_nothing()
+    {
+        int readings = 0;
+        _daemon.Reads = () => readings++;
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Leased);
+        await _daemon.WaitAnswersAsync(2);
+        ProofResult first = _daemon.Proof;
+        _daemon.Proof = new(null, null);
+        first.Replaced.SetResult();
+        await _daemon.WaitAnswersAsync(3);
+        Assert.That(readings, Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task Counters_that_could_not_be_read_are_not_taken_for_missing_statistics()
+    {
+        _daemon.TokenError = new IOException("Late.");
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Leased);
+        await Wait.UntilAsync(() => monitor.Current.Error is not null, "the error");
+        Assert.That(monitor.Current.Error, Is.SameAs(_daemon.TokenError));
+    }
+
+    [Test]
+    public async Task Step_waits_for_its_lease_on_the_clock_of_the_monitor()
+    {
+        using CancellationTokenSource stop = new();
+        QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.Leased };
+        await using QuorumMonitor monitor = new(options, _time, _daemon.ConnectAsync);
+        Task step = monitor.WaitForLeaseAsync(Step, stop.Token);
+        Assert.That(_time.Armed, Is.EqualTo(1));
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(step));
+    }
+
     private QuorumMonitor Start(QuorumAssurance assurance)
     {
         QuorumMonitor monitor = new(new() { Assurance = assurance }, _time, _daemon.ConnectAsync);

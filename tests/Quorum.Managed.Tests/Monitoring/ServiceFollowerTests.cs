@@ -86,6 +86,15 @@ public sealed class ServiceFollowerTests
         Assert.That(notedBefore, Is.EqualTo((int[])[64]));
     }
 
+    // The clock stands still.
+    [Test]
+    public async Task Notification_that_is_waiting_does_not_delay_the_first_reading()
+    {
+        _follower.Tell(News.Change);
+        await StartAsync();
+        Assert.That(_readings, Has.Count.EqualTo(1));
+    }
+
     private async Task StartAsync()
     {
         _running = Task.Run(() => _follower.RunAsync(_stop.Token));
@@ -146,7 +155,8 @@ public sealed class ServiceFollowerTests
             return notification == News.Change;
         }
 
-        protected override bool Outdates(News notification) => notification == News.NewRing;
+        protected override bool Outdates(News notification) =>
+            notification == News.NewRing || base.Outdates(notification);
 
         protected override ValueTask<ServiceReading?> ReadAsync(
             Stream connection, DateTimeOffset now, CancellationToken cancellationToken)

@@ -66,6 +66,11 @@ internal sealed class FakeDaemon
 
     public int VoteReadings { get; private set; }
 
+    // Waits for a notification that have been begun.
+    public int Waits { get; private set; }
+
+    public int EndedReadings { get; private set; }
+
     public int Connects { get; private set; }
 
     public int Answers { get; private set; }
@@ -179,8 +184,11 @@ internal sealed class FakeDaemon
             return notification;
         }
 
-        public async ValueTask WaitForNotificationAsync(CancellationToken cancellationToken) =>
+        public async ValueTask WaitForNotificationAsync(CancellationToken cancellationToken)
+        {
+            daemon.Waits++;
             await events.Reader.WaitToReadAsync(cancellationToken);
+        }
 
         public ValueTask TrackStartAsync(CancellationToken cancellationToken)
         {
@@ -246,9 +254,7 @@ internal sealed class FakeDaemon
                 new ConfiguredVotes(daemon.Votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false));
         }
 
-        public void EndReading()
-        {
-        }
+        public void EndReading() => daemon.EndedReadings++;
 
         public ValueTask DisposeAsync() => new(daemon.Closed);
     }
