@@ -77,8 +77,9 @@ public sealed record QuorumMonitorOptions
     /// </para>
     /// <para>
     /// With a value, only the time counts. If the value is shorter than the token and consensus timeouts together, the
-    /// monitor can believe an outdated answer. With zero, and with <see cref="QuorumAssurance.None"/> and no value, it
-    /// believes the daemon at once.
+    /// monitor can believe an outdated answer. It also overlooks a stall that ended while it had no connection: a
+    /// restart of corosync does not begin the time. With zero, and with <see cref="QuorumAssurance.None"/> and no
+    /// value, it believes the daemon at once.
     /// </para>
     /// </remarks>
     public TimeSpan? RecoverySettleTime { get; init; }

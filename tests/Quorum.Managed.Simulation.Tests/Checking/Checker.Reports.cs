@@ -20,6 +20,16 @@ internal sealed partial class Checker
             $"{process} complains of a join that has only just begun");
     }
 
+    // A program that reads an election's error finds the one of which it was told.
+    private static void CheckError(UserProcess process)
+    {
+        Exception? told = process.Error;
+        process.ReadError = process.Election!.Error;
+        Require(
+            told is null || told != process.Error || Says(process.ReadError, told.Message) || process.Interrupted > 0,
+            $"{process} was told of an error that its election does not show");
+    }
+
     // The message of work that has outlived its grace.
     private static void CheckTimeoutMessage(Stint stint, Exception error)
     {

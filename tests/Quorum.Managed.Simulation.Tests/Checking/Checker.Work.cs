@@ -161,7 +161,7 @@ internal sealed partial class Checker
             {
                 CheckAbsence(process);
                 CheckGauges(process);
-                process.ReadError = process.Election.Error;
+                CheckError(process);
             }
         }
     }

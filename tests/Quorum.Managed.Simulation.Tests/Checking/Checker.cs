@@ -87,7 +87,9 @@ internal sealed partial class Checker(World world)
         Moment asked = Now;
         Client client = process.MonitorClient;
         (Moment?, bool) refusal = (client.RefusedAt, client.IsRefused);
+        long? raised = process.Raised?.Version;
         CancellationToken lost = process.Monitor!.QuorumLost;
+        bool wasLost = lost.IsCancellationRequested;
         QuorumSnapshot now = process.Monitor.Current;
         if (!now.IsQuorate || process.IsDead)
         {
@@ -98,6 +100,7 @@ internal sealed partial class Checker(World world)
         Require(
             !(refusal is ({ } refusedAt, true) && HadTime(process.WellSince, refusedAt, asked) && client.IsRefused),
             $"{process} says yes after corosync's no, or after the end of the connection");
+        Require(!wasLost || raised != now.Version, $"{process} stays quorate, and QuorumLost is cancelled");
         Require(asked <= YesEnds(client), $"{process} says yes, and corosync's last current yes is too old");
         Require(
             now.IsChanging || client.Listed is not var (listed, listedAt) || listed.Sequence == now.RingSequence

@@ -112,7 +112,8 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await PassUntilAsync(() => looks.Count(static look => look.HasSeenIt) > 1, "the reason");
         await candidate.LeaveAsync();
 
-        await (await PassUntilAsync(leading, "the term")).EndAsync(staysCandidate: false);
+        await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
+        await (await leading).EndAsync(staysCandidate: false);
         Assert.That(
             looks.Last().At - looks.Last(static look => look.HasSeenIt).At, Is.AtLeast(TimeSpan.FromSeconds(2.6)));
     }

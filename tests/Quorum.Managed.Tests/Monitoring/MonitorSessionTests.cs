@@ -225,6 +225,28 @@ public sealed class MonitorSessionTests
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(step));
     }
 
+    // The clock stands still, so the lease needs no counters. The first notification arrives during a question.
+    [Test]
+    public async Task Configuration_is_never_read_twice_at_once_while_a_lease_is_renewed_in_time()
+    {
+        _daemon.Proof = new(new RingProof(Ring, _time.Now()), null);
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Leased);
+        await _daemon.WaitAnswersAsync(2);
+        _daemon.Asked = () =>
+        {
+            (_daemon.Asked, _daemon.VotesListed) = (null, new TaskCompletionSource().Task);
+            _daemon.Tell(new QuorumChanged(true, Ring, LeaseScene.All));
+        };
+        int readings = _daemon.VoteReadings;
+        ProofResult first = _daemon.Proof;
+        _daemon.Proof = new(first.Proof, null);
+        first.Replaced.SetResult();
+
+        await Wait.UntilAsync(() => _daemon.VoteReadings > readings, "the reading of the votes");
+        Quiet.For(Step);
+        Assert.That(_daemon.VoteReadings, Is.EqualTo(readings + 1));
+    }
+
     private QuorumMonitor Start(QuorumAssurance assurance)
     {
         QuorumMonitor monitor = new(new() { Assurance = assurance }, _time, _daemon.ConnectAsync);
