@@ -119,7 +119,9 @@ internal sealed partial class Checker
     {
         ExitPath path = process.ExitPath;
         bool mustFail = path.ForcedAt is not null || process.HasFailed;
-        bool mayFail = process.Jobs.Exists(static job => job.Last is { EndedAt: null }) || process.World.HasHadBursts;
+        Moment? stopsWaiting = process.StoppingSince + HostedProcess.ShutdownTimeout - Slack;
+        bool mayFail = process.World.HasHadBursts
+            || process.Jobs.Exists(job => job.Last is { EndedAt: null } || job.Last?.EndedAt > stopsWaiting);
         Require(mustFail ? code == 1 : code == 0 || mayFail, $"{process} ends with {code}");
         Require(
             path.ForcedAt is not { } forced || path.Trouble == ExitTrouble.NoThreads || process.AwakeSince > forced
