@@ -59,6 +59,10 @@ internal sealed partial class Checker
         foreach (Job job in process.Jobs.Where(static job => job.Leads))
         {
             job.Running?.ResignedAt ??= Now;
+            if (job.Running is not null)
+            {
+                NoteChange();
+            }
         }
     }
 
