@@ -193,9 +193,28 @@ public sealed class ElectionMemoryTests
         }
     }
 
+    // The file's descriptor is turned into one of /dev/full.
+    [Test]
+    public void Write_that_fails_is_a_problem_and_no_error()
+    {
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        using SafeHandle full = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.ReadWrite);
+        string link = Directory.GetFileSystemEntries("/proc/self/fd")
+            .Single(one => new FileInfo(one).LinkTarget == FilePath);
+        int descriptor = int.Parse(Path.GetFileName(link), CultureInfo.InvariantCulture);
+        Assert.That(Duplicate((int)full.DangerousGetHandle(), descriptor), Is.EqualTo(descriptor));
+
+        memory.Keep(ElectionClock.Begin(Today, Now));
+        Assert.That(memory.Problem?.Message, Does.Contain("cannot be written"));
+    }
+
     [DllImport("libc", EntryPoint = "umask")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern uint SetMask(uint mask);
 
     private static string Content(long token) => string.Create(CultureInfo.InvariantCulture, $" {token:D20} {token:D20}");
+
+    [DllImport("libc", EntryPoint = "dup2")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Duplicate(int descriptor, int replaced);
 }
