@@ -107,8 +107,7 @@ public sealed class ExplanationClusterTests : CorosyncFixture
     public async Task Node_that_waits_for_all_is_not_promised_quorum_on_a_side_that_needs_the_device()
     {
         await using CorosyncCluster cluster = await StartWaitingForAllAsync("lms");
-        await cluster.WaitMembersAsync([1], quorate: true);
-        await cluster.StartNodeAsync(2);
+        await JoinAndWaitForAllAsync(cluster);
 
         Assert.That(
             await ExplainAsync(cluster, 2, "4 of 5 votes"),
@@ -140,6 +139,28 @@ public sealed class ExplanationClusterTests : CorosyncFixture
         {
             await cluster.DisposeAsync();
             throw;
+        }
+    }
+
+    // Node 2 joins node 1, which is quorate alone. Now and then corosync lets it be quorate too, and then there is no
+    // wait to explain. So it joins until corosync itself says no.
+    private static async Task JoinAndWaitForAllAsync(CorosyncCluster cluster)
+    {
+        using CancellationTokenSource limit = new(TestSupport.Wait.Bound);
+        while (true)
+        {
+            await cluster.WaitMembersAsync([1], quorate: true);
+            await cluster.StartNodeAsync(2);
+            _ = await ExplainAsync(cluster, 2, "4 of 5 votes");
+            await using QuorumConnection node =
+                await QuorumConnection.ConnectAsync(PatientOptions.At(QuorumEndpoint.Path(cluster.Node(2).SocketPath)));
+            if (!await node.GetQuorateAsync(limit.Token))
+            {
+                return;
+            }
+
+            await TestContext.Progress.WriteLineAsync("corosync has not let node 2 wait for all");
+            await cluster.StopAsync(2);
         }
     }
 
