@@ -9,10 +9,9 @@ target=$1
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs
     Scenarios/RequestScenarios.cs)
-core=("$src"/Quorum.Managed/Monitoring/{MonitorCore,ChangeDispatcher}.cs
+core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
-    "$src"/Quorum.Managed/Monitoring/QuoratePeriod.cs
-    "$src"/Quorum.Managed/Acting/{LossSignal,StartGate}.cs Scenarios/CoreScenarios.cs)
+    "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
 rm -rf "$target"
 mkdir -p "$target"
 
