@@ -14,7 +14,11 @@ internal interface ILeaderSource
 // The request of a process that wants to lead. TokenAbove: the token must be higher than this. Grace: what the user has
 // set for the work; null for the default. A grace that cannot fit is refused at once. Report: gets errors that may
 // pass, such as a lost connection, and null when they have passed.
-internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, Action<Exception?> Report);
+internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, Action<Exception?> Report)
+{
+    // Gets a sentence for the log about a setting that works, but should be corrected.
+    public Action<string> Warn { get; init; } = static _ => { };
+}
 
 // The time for which this process leads. Any thread may use it at any time.
 internal interface ILeaderTerm
@@ -38,6 +42,10 @@ internal interface ILeaderTerm
     bool IsLost => Lost.IsCancellationRequested;
 
     bool IsSimulated { get; }
+
+    // Why the term is lost or its end is near, and what helps: a clause in lower case, without a full stop at its end.
+    // Ask when the work is told to stop, because a late renewal removes the reason. Null if the source knows none.
+    string? EndReason => null;
 
     // As IActingPeriod has it, by the election's clock. Null if others wait for EndAsync, however long it takes.
     Moment? RenewEnd();

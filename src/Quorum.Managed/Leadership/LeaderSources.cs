@@ -13,6 +13,7 @@ internal static class LeaderSources
             case LeaderSource.Pacemaker:
                 return new PacemakerSource(name, options, time);
             case LeaderSource.Election:
+            case LeaderSource.Automatic when options.LeaseDuration is not null:
                 return new ElectionSource(name, options, time);
             default:
                 PacemakerPresence presence = new(options, time);

@@ -10,6 +10,9 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
     private volatile SharedTerm? _last;
     private ulong _tokenAbove;
 
+    // As Candidacy has it.
+    public Action<string> Warn { get; init; } = static _ => { };
+
     // Waits until this process leads. The caller leaves the term when it is done.
     public async Task<SharedTerm> EnterAsync(TimeSpan? grace, CancellationToken cancellationToken)
     {
@@ -26,7 +29,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
                 await last.Ended.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, report);
+            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, report) { Warn = Warn };
             return _last = new SharedTerm(
                 election, await source.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false));
         }
