@@ -113,6 +113,14 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // Returns when others may lead.
     public override void Dispose()
     {
+        Withdraw();
+        election.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        _stop.Dispose();
+    }
+
+    // Gives up the term and the candidacy without blocking. The simulation calls it instead of Dispose.
+    public void Withdraw()
+    {
         // First, so that this process does not stand for election again.
         _stop.Cancel();
         Release();
@@ -121,8 +129,6 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
             CancellationToken.None,
             TaskContinuationOptions.OnlyOnRanToCompletion,
             TaskScheduler.Default);
-        election.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        _stop.Dispose();
     }
 
     private void Enter()

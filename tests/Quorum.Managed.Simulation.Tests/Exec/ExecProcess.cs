@@ -91,16 +91,29 @@ internal sealed class ExecProcess : UserProcess
         Use(
             MonitorOptions is null ? null : new QuorumMonitor(MonitorOptions),
             ElectionOptions is null ? null : new LeaderElection(ElectionName, ElectionOptions));
-        using (Permission permission = Election is not null
+        Permission permission = Election is not null
             ? new LeaderPermission(Election, GivenGrace, Options.MaxStaleness)
-            : new QuorumPermission(Monitor!, Options, GivenGrace))
+            : new QuorumPermission(Monitor!, Options, GivenGrace);
+        ExecMachine machine = new(permission, Options, new StartState(0), _guard, new Notices());
+        machine.Start();
+        int? code = null;
+        while (code is null)
         {
-            int code = await new ExecMachine(permission, Options, new StartState(0), _guard, new Notices()).RunAsync();
-            Checker.ExecEnds(this, code);
-            base.Stop();
+            await WaitAsync(ExecMachine.TickInterval);
+            code = machine.Step();
         }
 
-        await (Election?.DisposeAsync() ?? default);
+        Checker.ExecEnds(this, code.Value);
+        base.Stop();
+        if (permission is LeaderPermission leader)
+        {
+            leader.Withdraw();
+            await Election!.DisposeAsync();
+        }
+        else
+        {
+            permission.Dispose();
+        }
     }
 
     protected override void Stop()

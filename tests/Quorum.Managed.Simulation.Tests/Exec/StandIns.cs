@@ -40,7 +40,7 @@ internal sealed class ExecEvents
 
     public void Wake() => _process.Wake();
 
-    public Task WaitAsync(int guard, TimeSpan limit) => _process.WaitAsync(limit);
+    public void Wait(int guard, TimeSpan limit) => Thread.Sleep(limit);
 
     public List<(SignalNumber Signal, bool ByKernel)> TakeSignals() =>
         _process.TakeSignal() ? [(SignalNumber.Terminate, false)] : [];
