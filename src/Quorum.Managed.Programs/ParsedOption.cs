@@ -6,6 +6,9 @@ namespace Quorum.Managed.Programs;
 // Options whose text is read by a function. What the function throws is a usage error that names the option.
 internal static class ParsedOption
 {
+    // Durations.Parse refuses less.
+    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
+
     public static Option<T> Create<T>(string name, string helpName, string description, Func<string, T> parse) =>
         OfWords(name, helpName, description, words => parse(words[0]));
 
@@ -59,10 +62,7 @@ internal static class ParsedOption
             name,
             "DURATION",
             description,
-            text => Durations.Parse(text) is var time && time >= least && time <= most
-                ? time
-                : throw new FormatException(
-                    $"'{text}' must be between {Durations.Format(least)} and {Durations.Format(most)}."));
+            text => ParseBetween(text, least > Shortest ? least : Shortest, most));
 
     public static string ParseAbsolutePath(string text) =>
         Path.IsPathRooted(text) ? text : throw new FormatException($"'{text}' is not an absolute path.");
@@ -80,6 +80,18 @@ internal static class ParsedOption
         $"With {mode}: how much earlier than corosync's consensus timeout the lease ends. Default: 100ms.",
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1));
+
+    // Each duration outside the range is refused with that range, even a negative one.
+    private static TimeSpan ParseBetween(string text, TimeSpan least, TimeSpan most)
+    {
+        double? milliseconds = text is ['-', .. var rest]
+            ? -Durations.MillisecondsIn(rest)
+            : Durations.MillisecondsIn(text);
+        return milliseconds < least.TotalMilliseconds || milliseconds > most.TotalMilliseconds
+            ? throw new FormatException(
+                $"'{text}' must be between {Durations.Format(least)} and {Durations.Format(most)}.")
+            : Durations.Parse(text);
+    }
 
     private static Option<T> OfWords<T>(
         string name, string helpName, string description, Func<string[], T> parse) => new(name)

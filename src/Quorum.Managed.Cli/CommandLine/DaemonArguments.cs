@@ -115,13 +115,15 @@ internal sealed class MonitorArguments
         }
     }
 
+    public bool HasLeader(ParseResult result) => result.GetValue(_leader) is not null;
+
     // Null without --leader.
-    public LeaderElection? CreateElection(ParseResult result)
+    public LeaderElection? CreateElection(ParseResult result, LeaderElectionOptions? options = null)
     {
         try
         {
             return result.GetValue(_leader) is { } name
-                ? new LeaderElection(name, new LeaderElectionOptions { Connection = Connection(result) })
+                ? new LeaderElection(name, (options ?? new()) with { Connection = Connection(result) })
                 : null;
         }
         catch (ArgumentException e)

@@ -23,6 +23,16 @@ public sealed class ServiceUnitTests
         Assert.That(result.CommandResult.Command.Name, Is.EqualTo(command));
     }
 
+    [TestCase("--leader-source")]
+    [TestCase("--lease-duration")]
+    public void Unit_for_a_leader_passes_the_options_that_it_suggests_to_exec(string option)
+    {
+        string text = Read("systemd/quorum-leader@.service");
+        string[] variable = text.Split('"').Single(part => part.Contains(option, StringComparison.Ordinal)).Split('=');
+        string line = ValueOf(text, "ExecStart").Replace("$" + variable[0], variable[1], StringComparison.Ordinal);
+        Assert.That(DeployFiles.Parse(line.Split(' ')[1..]).GetResult(option), Is.Not.Null);
+    }
+
     // The command ends by its own limit, which has a message, before systemd ends it.
     [Test]
     public void Unit_that_waits_has_a_limit_that_is_shorter_than_systemds()

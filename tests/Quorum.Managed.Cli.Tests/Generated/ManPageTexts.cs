@@ -60,8 +60,10 @@ internal static class ManPageTexts
         [
             ("quorum exec --restart -- /usr/sbin/my-service",
                 "Run the service with quorum, and again when quorum is back."),
-            ("quorum exec --restart --leader billing -- /usr/sbin/my-service",
-                "On every node: run the service on one node at a time."),
+            ("quorum exec --restart --leader billing --lease-duration 15s -- /usr/sbin/my-service",
+                "On every node of three without Pacemaker: run the service on one node at a time."),
+            ("quorum exec --restart --leader billing --leader-source pacemaker -- /usr/sbin/my-service",
+                "On every node: run the service where Pacemaker runs the leader resource billing."),
         ]),
         "quorum-simulate" => ("serve a simulated corosync cluster",
         [

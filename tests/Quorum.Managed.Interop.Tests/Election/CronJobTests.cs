@@ -29,6 +29,7 @@ public sealed class CronJobTests : DefaultTimingFixture
     {
         string unit = Line("deploy/systemd/quorum-leader@.service", "ExecStart=/usr/local/bin/quorum ")
             .Replace("/usr/local/bin/%i", "sleep infinity", StringComparison.Ordinal)
+            .Replace(" $LEADER_OPTIONS", "", StringComparison.Ordinal)
             .Replace("%i", Name, StringComparison.Ordinal);
         string[] service = [Quorum, .. unit.Split(' ')];
         await using NodeProcess first = Cluster.Node(1).Start(service);

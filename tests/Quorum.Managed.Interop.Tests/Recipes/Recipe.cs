@@ -63,11 +63,11 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
             "sh", Path.Combine(Repository.Root, "samples/Container/entrypoint.sh"),
         ];
 
-        // systemd would make the folders, and expand the variable to nothing.
+        // systemd would make the folders.
         string[] gateway =
         [
             "sh", "-c", "mkdir -p /run/quorum-gateway /run/keepalived-quorum && exec \"$@\"", "sh",
-            .. Words(UnitLine("quorum-gateway")).Where(static word => word != "$GATEWAY_OPTIONS"),
+            .. Words(UnitLine("quorum-gateway")),
         ];
         string peer = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         return
@@ -116,7 +116,11 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
     private static string Line(string file, string start) => File.ReadLines(Path.Combine(Repository.Root, file))
         .Single(line => line.StartsWith(start, StringComparison.Ordinal));
 
-    private static string UnitLine(string unit) => Line($"deploy/systemd/{unit}.service", Unit)[Unit.Length..];
+    // systemd would expand the variables to nothing.
+    private static string UnitLine(string unit) => string.Join(
+        ' ',
+        Line($"deploy/systemd/{unit}.service", Unit)[Unit.Length..].Split(' ')
+            .Where(static word => !word.StartsWith('$')));
 
     // service: what takes the place of the user's program.
     private static string[] Words(string line, string service = "") =>
