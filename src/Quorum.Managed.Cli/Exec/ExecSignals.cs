@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Quorum.Managed.Cli;
 
 // What exec does with the signals that it gets. Ignored are those that were ignored when exec was started.
@@ -99,67 +97,4 @@ internal enum SignalEffect
 
     // The command and exec are to stop, as by Ctrl-Z.
     Suspend,
-}
-
-// What exec waits for: signals, its guard, and the monitor's changes. One thread waits; any thread may call Wake.
-internal sealed unsafe class ExecEvents
-{
-    private const int SignalInfoBytes = 128;
-    private const int SignalInfos = 16;
-    private const int CodeOffset = 8;
-
-    private readonly int _signals = Libc.Signalfd(SignalSet.Held);
-    private readonly int _wake = Libc.Eventfd();
-    private readonly byte* _buffer = (byte*)NativeMemory.Alloc(SignalInfoBytes * SignalInfos);
-
-    private volatile bool _keeping;
-
-    public void Wake()
-    {
-        ulong one = 1;
-        _ = Libc.Write(_wake, &one, sizeof(ulong));
-    }
-
-    // Waits for something, at most for this time.
-    public void Wait(int guard, TimeSpan limit)
-    {
-        Libc.Pollfd* poll = stackalloc Libc.Pollfd[3];
-        poll[0] = new() { Descriptor = _signals, Events = Libc.PollIn };
-        poll[1] = new() { Descriptor = _wake, Events = Libc.PollIn };
-        poll[2] = new() { Descriptor = guard, Events = Libc.PollIn };
-        _ = Libc.Ppoll(poll, 3, limit);
-        KeepThreadPool();
-        ulong wakes = 0;
-        _ = Libc.Read(_wake, &wakes, sizeof(ulong));
-    }
-
-    // The runtime ends the thread that watches its pool when the pool has been idle for a second, starts it again with
-    // the next work, and aborts the process if it cannot: the command may have used up all processes of its user.
-    private void KeepThreadPool()
-    {
-        if (_keeping)
-        {
-            return;
-        }
-
-        _keeping = true;
-        ThreadPool.UnsafeQueueUserWorkItem(static self => self._keeping = false, this, preferLocal: false);
-    }
-
-    // The signals that have come, and whether the kernel sent each, as for Ctrl-C.
-    public List<(SignalNumber Signal, bool ByKernel)> TakeSignals()
-    {
-        const int byKernel = 0x80; // SI_KERNEL
-        List<(SignalNumber Signal, bool ByKernel)> signals = [];
-        int bytes;
-        while ((bytes = Libc.Read(_signals, _buffer, SignalInfoBytes * SignalInfos)) > 0)
-        {
-            for (int at = 0; at < bytes; at += SignalInfoBytes)
-            {
-                signals.Add((*(SignalNumber*)(_buffer + at), *(int*)(_buffer + at + CodeOffset) == byKernel));
-            }
-        }
-
-        return signals;
-    }
 }

@@ -37,7 +37,3 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
         return now >= _giveUpAt ? tree.Leftover : null;
     }
 }
-
-// Processes of a command that cannot be ended: how many, the pid of one, and why it cannot be signalled. Errno is zero for
-// one that does not react to SIGKILL.
-internal readonly record struct Leftover(int Count, int ExamplePid, int Errno);

@@ -1,0 +1,5 @@
+namespace Quorum.Managed.Cli;
+
+// Processes of a command that cannot be ended: how many, the pid of one, and why it cannot be signalled. Errno is zero for
+// one that does not react to SIGKILL.
+internal readonly record struct Leftover(int Count, int ExamplePid, int Errno);
