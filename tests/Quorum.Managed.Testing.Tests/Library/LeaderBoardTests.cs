@@ -1,4 +1,5 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cmap;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
 
@@ -15,6 +16,59 @@ public sealed class LeaderBoardTests : SimulatorFixture
         await Wait.UntilAsync(() => observer.Leader is not null, "the leader");
         await leader.DisposeAsync();
         await Wait.UntilAsync(() => observer.Leader is null, "the end of the leader");
+    }
+
+    [Test]
+    public async Task Leader_gets_its_name_when_a_reload_adds_its_node()
+    {
+        Nodes[1].SetKey("nodelist.node.1.nodeid", CmapValue.Of(9u));
+        await using LeaderElection observer = await ObserveAsync();
+        await using CpgConnection leader = await JoinAsync(2, ElectionGroups.Board(Name));
+        await leader.SendAsync(Notice.ToBytes(new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null)));
+        await Wait.UntilAsync(() => observer.Leader is { NodeName: null }, "the leader");
+
+        Nodes[1].SetKey("nodelist.node.3.name", CmapValue.Of("added"));
+        Nodes[1].SetKey("nodelist.node.3.nodeid", CmapValue.Of(2u));
+        await Wait.UntilAsync(() => observer.Leader?.NodeName == "added", "the name");
+    }
+
+    // The change comes between an answer of cmap and its use: at each answer of the first two readings in turn.
+    [TestCase(true)]
+    [TestCase(false)]
+    public async Task Change_during_a_reading_is_not_missed(bool isOfName)
+    {
+        const string NameKey = "nodelist.node.0.name";
+        string key = ElectionGroups.NamedByPacemaker(Name);
+        int last = int.MaxValue;
+        for (int strike = 1; strike <= last; strike++)
+        {
+            int answers = 0;
+            Nodes[1].SetKey(NameKey, null);
+            Nodes[1].SetKey(key, CmapValue.Of("version=1 token=7 since=1"));
+            await Wait.UntilAsync(() => ConnectionsTo("cmap") + ConnectionsTo("cpg") == 0, "the last round's end");
+            Refuses = (service, id) =>
+            {
+                if (service == "cmap" && id == CmapGetRequest.ResponseId && ++answers == strike)
+                {
+                    Nodes[1].SetKey(
+                        isOfName ? NameKey : key, CmapValue.Of(isOfName ? "new" : "version=1 token=8 since=0"));
+                }
+
+                return null;
+            };
+            await using LeaderElection observer = new(Name, new() { Connection = At(1) }, Time);
+            observer.Start();
+            await Wait.UntilAsync(() => observer.Leader is not null, "the first reading");
+            if (answers < strike)
+            {
+                last = 2 * answers;
+                Nodes[1].SetKey("nodelist.node.2.name", CmapValue.Of($"round{strike}"));
+            }
+
+            await Wait.UntilAsync(
+                () => isOfName ? observer.Leader?.NodeName == "new" : observer.Leader?.Since == DateTimeOffset.UnixEpoch,
+                $"the change at answer {strike}");
+        }
     }
 
     [Test]

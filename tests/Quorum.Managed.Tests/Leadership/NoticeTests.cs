@@ -11,6 +11,30 @@ public sealed class NoticeTests
         Assert.That(Notice.TryRead(Notice.ToBytes(notice)), Is.EqualTo(notice));
     }
 
+    // Other versions read these bytes.
+    [Test]
+    public void Lifetime_and_revoked_token_are_added_fields()
+    {
+        Notice notice = new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, "v") { Lifetime = new(0, 0, 8) };
+        Assert.That(
+            Notice.ToBytes(notice),
+            Is.EqualTo("source=Election\ntoken=7\nsince=0\nlifetime=8000\nvalue=yes\n\nv"u8.ToArray()));
+        Assert.That(Notice.ToBytes(null, revoked: 7), Is.EqualTo("revoked=7\n\n"u8.ToArray()));
+    }
+
+    [TestCase(LeaderSource.Pacemaker, 1u, 7u, false)]
+    [TestCase(LeaderSource.Pacemaker, 1u, 8u, true)]
+    [TestCase(LeaderSource.Pacemaker, 2u, 7u, true)]
+    [TestCase(LeaderSource.Election, 1u, 7u, true)]
+    public void Revoked_key_ends_only_what_rested_on_it(LeaderSource source, uint node, uint token, bool stays)
+    {
+        LeaderInfo? leader = null;
+        using HeardNotices heard = new("billing", new(3), TimeProvider.System, news => leader = news);
+        heard.Read(new(new(new(node), 10), Notice.ToBytes(new(source, token, DateTimeOffset.UnixEpoch, null))));
+        heard.Read(new(new(new(1), 11), Notice.ToBytes(null, revoked: 7)));
+        Assert.That(leader is not null, Is.EqualTo(stays));
+    }
+
     // Anybody whom corosync admits can send them.
     [TestCase("")]
     [TestCase("\n")]

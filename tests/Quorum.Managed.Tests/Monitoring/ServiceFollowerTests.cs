@@ -95,6 +95,39 @@ public sealed class ServiceFollowerTests
         Assert.That(_readings, Has.Count.EqualTo(1));
     }
 
+    // A change between the two would be noticed only by the next regular reading.
+    [Test]
+    public async Task Service_is_not_read_before_it_tracks()
+    {
+        TaskCompletionSource tracks = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _follower.Tracking = tracks.Task;
+        _running = _follower.RunAsync(_stop.Token);
+        int early = _readings.Count;
+        tracks.SetResult();
+        await Wait.UntilAsync(() => !_readings.IsEmpty, "the reading");
+        Assert.That(early, Is.Zero);
+    }
+
+    [Test]
+    public async Task Change_during_a_reading_leads_to_another_one()
+    {
+        _follower.Reading = () => _follower.Tell(News.Change);
+        await StartAsync();
+        await Wait.UntilAsync(() => _time.IsArmed(QuietTime, QuietTime), "the pause after the change");
+        _time.Advance(QuietTime);
+        await Wait.UntilAsync(() => _readings.Count == 2, "the second reading");
+    }
+
+    [Test]
+    public async Task Slow_reading_is_as_old_as_its_beginning_and_is_followed_by_a_whole_pause()
+    {
+        DateTimeOffset began = _time.GetUtcNow();
+        _follower.Reading = () => _time.Advance(_readings.IsEmpty ? LongestPause : TimeSpan.Zero);
+        await StartAsync();
+        await TellAsync(News.Other);
+        Assert.That(_readings.Select(static reading => reading.Part.ReadAt), Is.EqualTo(new[] { began }));
+    }
+
     private async Task StartAsync()
     {
         _running = Task.Run(() => _follower.RunAsync(_stop.Token));
@@ -119,6 +152,8 @@ public sealed class ServiceFollowerTests
 
         public Action? Reading { get; set; }
 
+        public Task Tracking { get; set; } = Task.CompletedTask;
+
         public int Noted { get; private set; }
 
         public bool IsListening { get; private set; }
@@ -129,7 +164,8 @@ public sealed class ServiceFollowerTests
 
         protected override ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken) => new(Stream.Null);
 
-        protected override ValueTask TrackAsync(Stream connection, CancellationToken cancellationToken) => default;
+        protected override ValueTask TrackAsync(Stream connection, CancellationToken cancellationToken) =>
+            new(Tracking);
 
         protected override async IAsyncEnumerable<News> NotificationsOf(
             Stream connection, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text;
+
+namespace Quorum.Managed;
+
+// What a leader tells the others: lines of NAME=VALUE, an empty line, and the published value. Unknown names are
+// skipped. Any message without a token says that its sender no longer leads.
+internal sealed record Notice(LeaderSource Source, ulong Token, DateTimeOffset Since, string? Value)
+{
+    // For how long the notice counts after it has arrived. Null if it is not repeated: Pacemaker's choice does not
+    // lapse, and versions before 0.6.0 repeat nothing.
+    public TimeSpan? Lifetime { get; init; }
+
+    // revoked: without a notice, the token of the key that Pacemaker has taken away from the sender's node.
+    public static byte[] ToBytes(Notice? notice, ulong? revoked = null) => Encoding.UTF8.GetBytes(notice is null
+        ? Line("revoked", revoked) + "\n"
+        : Line("source", notice.Source)
+            + Line("token", notice.Token)
+            + Line("since", notice.Since.ToUnixTimeMilliseconds())
+            + Line("lifetime", (long?)notice.Lifetime?.TotalMilliseconds)
+            + Line("value", notice.Value is null ? null : "yes")
+            + "\n" + notice.Value);
+
+    // Null for a sender that does not lead, and for a message that is not a notice.
+    public static Notice? TryRead(ReadOnlySpan<byte> message)
+    {
+        Dictionary<string, string> fields = FieldsOf(message, out string? value);
+        return value is not null
+            && Enum.TryParse(fields.GetValueOrDefault("source"), out LeaderSource source)
+            && Number(fields, "token") is { } token
+            && Number(fields, "since") is { } since
+            && since <= (ulong)DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? new Notice(
+                source,
+                token,
+                DateTimeOffset.FromUnixTimeMilliseconds((long)since),
+                fields.ContainsKey("value") ? value : null)
+            {
+                Lifetime = Number(fields, "lifetime") is { } lifetime and <= int.MaxValue
+                    ? TimeSpan.FromMilliseconds((long)lifetime)
+                    : null,
+            }
+            : null;
+    }
+
+    public static ulong? ReadRevoked(ReadOnlySpan<byte> message) => Number(FieldsOf(message, out _), "revoked");
+
+    private static string Line(string name, object? value) =>
+        value is null ? "" : string.Create(CultureInfo.InvariantCulture, $"{name}={value}\n");
+
+    private static ulong? Number(Dictionary<string, string> fields, string name) =>
+        ulong.TryParse(fields.GetValueOrDefault(name), CultureInfo.InvariantCulture, out ulong number) ? number : null;
+
+    // value: null if the empty line is missing.
+    private static Dictionary<string, string> FieldsOf(ReadOnlySpan<byte> message, out string? value)
+    {
+        string[] parts = Encoding.UTF8.GetString(message).Split("\n\n", 2);
+        value = parts.ElementAtOrDefault(1);
+        Dictionary<string, string> fields = new(StringComparer.Ordinal);
+        foreach (string line in parts[0].Split('\n'))
+        {
+            int equals = line.IndexOf('=', StringComparison.Ordinal);
+            if (equals > 0)
+            {
+                fields[line[..equals]] = line[(equals + 1)..];
+            }
+        }
+
+        return fields;
+    }
+}
