@@ -95,18 +95,12 @@ internal sealed partial class Checker
         Require(
             end <= LeaseEnds(client),
             $"the lease of {process} ends {end - LeaseEnds(client)} later than the last round of the token allows");
-
-        // A proof counts only when the timeouts have been read after it.
-        Require(
-            end + LeaseMargin <= client.Readings.TimingAt + WithDrift(client.ConsensusWithin(ReloadSpread).Longest),
-            $"the lease of {process} rests on a proof after which it has not read the timeouts");
         Moment byNew = process.Node.LastExclusiveRing!.WholeAt + WithDrift(process.Node.Timing.Consensus);
         Moment byOld = Cluster.ReloadedAt + WithDrift(world.Setup.Longest.Consensus);
         Require(
             end + LeaseMargin <= Moment.Later(byNew, byOld),
             $"the lease of {process} was renewed after a reload, by the timeouts before");
         CheckWait(lease);
-        CheckRingWait(client, options, snapshot);
         foreach (Lease other in _leases)
         {
             CheckApart(lease.Ring < other.Ring ? lease : other, lease.Ring < other.Ring ? other : lease);

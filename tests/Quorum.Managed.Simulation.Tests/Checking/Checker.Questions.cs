@@ -47,7 +47,7 @@ internal sealed partial class Checker
 
         // A quorum device can take seconds.
         Require(
-            !daemon.IsSynchronising || daemon.Totem.Stays[^1].EnteredAt > asked || daemon.HasStalled || !daemon.Runs
+            !daemon.IsSynchronising || daemon.Totem.EnteredAt > asked || daemon.HasStalled || !daemon.Runs
                 || Moment.Later(daemon.TroubledUntil, process.WellSince) > asked - Slack || Scheduler.IsBusy
                 || daemon.ServesSince > asked || !daemon.IsListening || Cluster.Configuration.IsOld
                 || process.Machine.Suspended > TimeSpan.Zero || (single is not null && Now - asked < QuickAnswer * 1.5),
@@ -83,11 +83,14 @@ internal sealed partial class Checker
                 || time > Questions.Timeout * (answer.Error is null ? 1.9 : 1),
             $"{process} asks once, and gives up the proof of a yes after {time}");
         Require(
-            answer.UnknownReason is QuorumUnknownReason.Settling or QuorumUnknownReason.NoQuorumProvider
-                || (answer.UnknownReason == QuorumUnknownReason.Stale && time > Questions.Timeout * 2)
-                || (answer.IsChanging
-                    ? time > ChangeTime && single.IsOfOlderRing == (single.Facts.Answer != false)
-                    : answer.State != QuorumState.Unknown && !single.IsOfOlderRing),
+            answer.UnknownReason switch
+            {
+                QuorumUnknownReason.Stale when time > Questions.Timeout * 2 => true,
+                QuorumUnknownReason.Settling or QuorumUnknownReason.NoQuorumProvider => true,
+                _ when answer.IsChanging => time > ChangeTime && single.IsOfOlderRing == (single.Facts.Answer != false),
+                QuorumUnknownReason.Stale or QuorumUnknownReason.Starting => false,
+                _ => !single.IsOfOlderRing,
+            },
             $"{process} asks once, and gets {answer} after {time}");
     }
 

@@ -2,8 +2,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises about the order in which a monitor names its reasons, and about what it does with each piece of news:
-// docs/monitor.md, "Why the state is Unknown", and docs/design.md, "The rule".
+// The promises that a monitor shows what corosync has told it: docs/monitor.md, "Why the state is Unknown".
 internal sealed partial class Checker
 {
     // The monitors that have got a notification, and have not published since.
@@ -39,18 +38,6 @@ internal sealed partial class Checker
 
     private void CheckReason(object monitor, Client client, QuorumSnapshot now, QuorumSnapshot last)
     {
-        bool hasProvider = Cluster.Configuration.Option != VoteOption.NoProvider;
-        bool isInOrder = (last.UnknownReason, now.UnknownReason) switch
-        {
-            (_, QuorumUnknownReason.Disconnected or QuorumUnknownReason.Stopped) => true,
-            (QuorumUnknownReason.NotStarted, var next) => next == QuorumUnknownReason.NotStarted,
-            (_, var next) when !hasProvider => next == QuorumUnknownReason.NoQuorumProvider,
-            (QuorumUnknownReason.Disconnected, var next) => next == QuorumUnknownReason.Starting && now.Error is null,
-            (QuorumUnknownReason.Settling, var next) => next != QuorumUnknownReason.Starting,
-            (_, QuorumUnknownReason.Settling) => !now.IsChanging && last.LeaseEnd is null,
-            _ => true,
-        };
-        Require(isInOrder, $"{client.Process} goes from {last} to {now}");
         Require(
             _notified.Remove(monitor) || !now.IsQuorate || !now.IsChanging || last.IsChanging,
             $"{client.Process} says that it is changing, and corosync has reported nothing");

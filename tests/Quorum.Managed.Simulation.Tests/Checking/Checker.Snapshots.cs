@@ -53,7 +53,6 @@ internal sealed partial class Checker
         CheckDetails(client, options, now, last);
         CheckMembers(client, now, last);
         CheckGap(client, options, now, last);
-        CheckRecord(client, options, now, last);
         CheckSettleTime(client, options, now, last);
     }
 

@@ -29,7 +29,6 @@ internal static class Probes
             Client client = ClientOf(process, options);
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
             client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
-            client.Readings.TimingAt = Scheduler.Now;
             client.Readings.VotesAt = read.OnlyTiming ? client.Readings.VotesAt : Scheduler.Now;
             client.Readings.KnowsTiming |= read.Timing is not null;
             Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");

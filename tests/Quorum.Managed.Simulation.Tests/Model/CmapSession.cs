@@ -74,12 +74,10 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
         {
             if (key is "stats.schedmiss.0.timestamp")
             {
-                Client.Readings.NoteRecord();
                 Checker.ReadsStatistics(this, isRecord: true);
             }
             else if (key is "stats.srp.orf_token_rx")
             {
-                Client.Readings.NoteTokens(Daemon.Totem.Counters.Tokens);
                 Checker.ReadsStatistics(this, isRecord: false);
             }
 

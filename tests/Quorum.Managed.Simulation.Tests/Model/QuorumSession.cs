@@ -11,7 +11,6 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     private bool _isV0;
     private Moment? _firstAnswerAt;
     private Moment _clockSetBefore;
-    private Moment _sentAt;
 
     // The rings of the last node list and of the last quorum notification that the client has read.
     private ulong _readList;
@@ -75,8 +74,6 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         {
             Client.HasHeardNo |= !Daemon.Votes.IsQuorate;
             NoteAnswer();
-            Moment askedAt = _sentAt;
-            WhenAnswerIsTaken(() => Client.Readings.NoteAnswer(askedAt));
             return new GetQuorateResponse(CorosyncError.Ok, Daemon.Votes.IsQuorate).WriteTo(answer);
         }
 
@@ -115,7 +112,6 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     protected override void OnSent(int id)
     {
         Scheduler.IsLeaseStep |= Client.IsElection;
-        _sentAt = Scheduler.Now;
         _question = _wasConsistent || _readList == _readQuorum ? (Scheduler.Now, _readQuorum) : null;
     }
 

@@ -52,17 +52,6 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     public override string ToString() => $"ring {sequence} of {members}";
 }
 
-// One daemon's time in a ring.
-internal sealed record Stay(Ring Ring, NodeSet Joined, NodeSet Left)
-{
-    public Moment EnteredAt { get; } = Scheduler.Now;
-
-    // Copies do not count.
-    public Moment LastTokenAt { get; set; } = Scheduler.Now;
-
-    public Moment LeftAt { get; set; }
-}
-
 internal abstract record Packet(int Sender);
 
 // Hop counts from the proposal of the ring, so a copy has the same. Messages: how many the ring has had.

@@ -41,12 +41,6 @@ internal static class TokenFile
 
     private static FileTrouble Trouble => Machine.FileTrouble;
 
-    public static (long AtStart, long HighestToken) NumbersOn(Machine machine) =>
-        machine.File.Length == 0
-            ? default
-            : (long.Parse(machine.File.AsSpan(..21), provider: null),
-                long.Parse(machine.File.AsSpan(21..), provider: null));
-
     public static bool Exists(string path) => Machine.FileNames.Contains(Path.GetFileName(path));
 
     public static int OpenDirectory(SafeFileHandle? parent, string name, out SafeFileHandle directory)

@@ -66,7 +66,7 @@ internal sealed class Totem
     // The last ring that this node has finished.
     public Ring Ring { get; private set; }
 
-    public List<Stay> Stays { get; } = [];
+    public Moment EnteredAt { get; private set; }
 
     public bool IsOperational => _phase == Phase.Operational;
 
@@ -147,11 +147,6 @@ internal sealed class Totem
             Enter(ring);
         }
 
-        if (IsOperational)
-        {
-            Stays[^1].LastTokenAt = Scheduler.Now;
-        }
-
         bool isIdle = IsOperational && Work(token);
         FreshTokenAt = round < CommitRounds ? FreshTokenAt : _node.Machine.Awake;
         _token = new Token(_node.Id, ring, token.Hop + 1, ring.Messages.Count);
@@ -223,7 +218,6 @@ internal sealed class Totem
     {
         if (IsOperational)
         {
-            Stays.LastOrDefault()?.LeftAt = Scheduler.Now;
             Cluster.Note(Occasion.NodeGathers, _node);
         }
 
@@ -310,7 +304,7 @@ internal sealed class Totem
         NodeSet stayed = NodeSet.Of(ring.Origins.Keys.Where(node => ring.Origins[node].Ring == before));
         Deliver(ring.Origins.Values.Where(origin => origin.Ring == before).Max(static origin => origin.Delivered));
         (Ring, _phase, _known, _failed) = (ring, Phase.Operational, ring.Members, default);
-        Stays.Add(new Stay(ring, ring.Members - stayed, before.Members - stayed));
+        EnteredAt = Scheduler.Now;
         _delivered = _idleRounds = 0;
         Counters.Rings++;
         _outbox.RemoveAll(message => message.CanBeLost && Cluster.LosesMessages && Chance.OneIn(2));
