@@ -10,8 +10,6 @@ internal static class FailureExit
     // For standard error and the handlers of AppDomain.ProcessExit. Both can block.
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(0.5);
 
-    private static int _replacesSuccess;
-
     // Returns at once, and ends this process whatever its threads wait for. ProcessEnd decides when.
     public static void Force(string reason)
     {
@@ -36,19 +34,13 @@ internal static class FailureExit
 
     // If this process later ends with 0, it ends with 1 instead. Environment.ExitCode alone is not enough, because
     // what Main returns replaces it.
-    public static void ReplaceSuccess()
+    public static void ReplaceSuccess() => AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
     {
-        if (Interlocked.Exchange(ref _replacesSuccess, 1) == 0)
+        if (Environment.ExitCode == 0)
         {
-            AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
-            {
-                if (Environment.ExitCode == 0)
-                {
-                    Environment.ExitCode = Failure;
-                }
-            };
+            Environment.ExitCode = Failure;
         }
-    }
+    };
 
     // Not a signal, because the first process of a container ignores its own SIGKILL.
     private static void Exit() => Libc.Exit(Failure);

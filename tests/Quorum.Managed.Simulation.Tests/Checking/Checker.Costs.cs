@@ -45,7 +45,7 @@ internal sealed partial class Checker
                 process.Files.TrueForAll(static file => file.IsClosed),
                 $"{process} keeps a file after all was disposed");
             Require(
-                process.Expiry is { TimerCount: 0, IsRunning: false, IsWaiting: false },
+                process.Expiry is { Timers.Count: 0, IsWaiting: false },
                 $"{process} keeps the expiry thread after all was disposed");
             Require(
                 Runtime.AreEmpty(process.Beats, process.ConnectQueue, process.LeaseGroups),
@@ -68,7 +68,7 @@ internal sealed partial class Checker
                 && one.EndedAt is { } ended
                 && Now > Moment.Later(one.Client.Process.WellSince, ended) + (LongestPause * 2)),
             $"{process} keeps a connection that has ended");
-        Require(process.Expiry.TimerCount <= 10, $"{process} collects timers of the expiry thread");
+        Require(process.Expiry.Timers.Count <= 10, $"{process} collects timers of the expiry thread");
         CheckRequests(process.MonitorClient);
         CheckRequests(process.ElectionClient);
         CheckReconnect(process.MonitorClient);

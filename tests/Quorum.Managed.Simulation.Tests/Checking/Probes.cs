@@ -1,28 +1,29 @@
-namespace Quorum.Managed.Simulation.Tests;
+using Quorum.Managed.Simulation.Tests;
 
-// The build puts these calls into the library: Planted/seams.txt. They show the checker every monitor, including those
-// of elections, whether or not a program reads it. They run under the monitor's lock.
-internal static class Probes
+namespace Quorum.Managed;
+
+// The library's hooks. They show the checker every monitor, including those of elections, whether or not a program
+// reads it. They run under the monitor's lock.
+internal sealed partial class MonitorCore
 {
-    // monitor: tells the monitors of a process apart.
-    public static void Published(object monitor, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
-    {
-        if (Scheduler.Current is UserProcess { IsDead: false } process && !ReferenceEquals(now, last))
-        {
-            process.World.Checker.Published(monitor, ClientOf(process, options), options, now, last);
-        }
-    }
-
-    public static void Notified(object monitor, QuorumNotification news, QuorumSnapshot now)
+    partial void OnPublishing(QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
     {
         if (Scheduler.Current is UserProcess { IsDead: false } process)
         {
-            process.World.Checker.Notified(monitor, process, news, now);
+            process.World.Checker.Published(this, ClientOf(process, options), options, now, last);
+        }
+    }
+
+    partial void OnNotified(QuorumNotification notification, QuorumSnapshot now)
+    {
+        if (Scheduler.Current is UserProcess { IsDead: false } process)
+        {
+            process.World.Checker.Notified(this, process, notification, now);
         }
     }
 
     // The model cannot see whether a reading of many keys has ended in time.
-    public static void ConfigurationRead(object monitor, QuorumMonitorOptions options, DaemonConfiguration read)
+    partial void OnConfigurationRead(QuorumMonitorOptions options, DaemonConfiguration read)
     {
         if (Scheduler.Current is UserProcess { IsDead: false } process)
         {
@@ -34,11 +35,18 @@ internal static class Probes
             Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)
             {
-                client.NoteTiming(monitor, process.World.Checker.TimingWith(timing.Consensus));
+                client.NoteTiming(this, process.World.Checker.TimingWith(timing.Consensus));
             }
         }
     }
 
     private static Client ClientOf(UserProcess process, QuorumMonitorOptions options) =>
         options.AsksOnce ? process.QuestionClient : process.ClientAt(options.Connection.SharedMemoryDirectory);
+}
+
+// Each simulated process has its own gauges: Metrics.cs.
+internal static partial class LeaderMetrics
+{
+    static partial void OnObserving(ref IEnumerable<LeaderElection> elections) =>
+        elections = elections.Where(Metrics.IsOwn);
 }

@@ -14,10 +14,10 @@ declare -A texts paths
 for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs; do
     case $file in
         */obj/* | */bin/* | */DrawnChange.cs) continue ;;
-        # Scheduling/Kernel.cs and Model/Session.cs take the place of these.
+        # These talk to the kernel. Scheduling/ and Model/ have types in their place.
         */ThisProcess.cs | */IpcConnector.cs | */SetupSocket.cs | */UnixSocket.cs) continue ;;
         */Transports/*/* | */DaemonTransport.cs | */ResponseSpinner.cs | */ConnectionResources.cs) continue ;;
-        */SocketWatcher.cs) continue ;;
+        */SocketWatcher.cs | */ExpiryThread.cs) continue ;;
     esac
     name=${file#"$src"/}
     IFS= read -rd '' "texts[$name]" <"$file" || true
@@ -52,15 +52,12 @@ while IFS= read -r line; do
             new=${new//PLANTED/"Simulation.Tests.Planted.Is(\"$fault\")"}
             if [[ -n $name && ${texts[$name]} == *"$old"* ]]; then
                 texts[$name]=${texts[$name]/"$old"/"${new//SAME/"$old"}"}
-            elif [[ -z $fault ]]; then
-                echo "$here/seams.txt : error : the library no longer has the text '$old'" >&2
-                exit 1
             else
                 missing+=" $fault "
             fi
             ;;
     esac
-done < <(cat "$here/seams.txt" "$here/faults.txt")
+done <"$here/faults.txt"
 for fault in ${all//[\",]/}; do
     [[ $missing == *" $fault "* ]] || applied+="\"$fault\", "
 done
@@ -76,6 +73,7 @@ write() { # FILE TEXT
 
 mkdir -p "$target"
 for name in "${!texts[@]}"; do
+    # These stand-ins cannot hide a type everywhere, because other files need the real one.
     aliases=
     if [[ $name == */ElectionMemory.cs ]]; then
         file=Quorum.Managed.Simulation.Tests.TokenFile

@@ -18,7 +18,6 @@ internal sealed class ExitPath(UserProcess process)
     private const int Aborted = 134;
 
     private int _code;
-    private int _replacesSuccess;
     private TimeSpan _sleep;
 
     public event EventHandler? ProcessExit;
@@ -35,9 +34,6 @@ internal sealed class ExitPath(UserProcess process)
         set => CurrentDomain._code = value;
     }
 
-    // A static field of the library's FailureExit: Planted/seams.txt.
-    public static ref int ReplacesSuccess => ref CurrentDomain._replacesSuccess;
-
     public ExitTrouble Trouble { get; } = Chance.Of(Enum.GetValues<ExitTrouble>());
 
     // When the library began to end the process.
@@ -51,7 +47,8 @@ internal sealed class ExitPath(UserProcess process)
     public static void Exit(int code) => CurrentDomain.RunHandlers(code, CurrentDomain.Trouble);
 
     // No thread can block. One that sleeps here does nothing afterwards but end the process, so only that is put off.
-    public static void Sleep(TimeSpan time) => CurrentDomain._sleep = time;
+    public static void Sleep(TimeSpan time) => CurrentDomain._sleep =
+        CurrentDomain.ForcedAt is null ? throw new NotSupportedException($"A thread blocks for {time}.") : time;
 
     public void WriteLine(string line) => HasReason = line.Length > 0;
 

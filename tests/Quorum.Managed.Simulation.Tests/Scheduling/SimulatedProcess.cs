@@ -34,7 +34,7 @@ internal class SimulatedProcess(int number, Machine machine)
     // The locks that its threads hold.
     public List<Lock> Locks { get; } = [];
 
-    public ExpiryState Expiry => field ??= new(this);
+    public ExpiryThread Expiry => field ??= new(this);
 
     // The files of tokens that it has opened.
     public List<System.Runtime.InteropServices.SafeHandle> Files { get; } = [];

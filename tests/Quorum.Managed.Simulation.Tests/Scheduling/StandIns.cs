@@ -80,7 +80,7 @@ internal sealed class Thread(ThreadStart run)
 
     public static bool Yield() => false;
 
-    public static void Sleep(TimeSpan time) => throw new NotSupportedException($"A thread blocks for {time}.");
+    public static void Sleep(TimeSpan time) => ExitPath.Sleep(time);
 
     public static void Sleep(int milliseconds) => Sleep(TimeSpan.FromMilliseconds(milliseconds));
 
@@ -96,9 +96,6 @@ internal sealed class Thread(ThreadStart run)
             ExitPath.CurrentDomain.StartThread();
         }
 
-        Checker.Require(
-            Name is not "quorum expiry" || !ExpiryState.Current.IsWaiting,
-            $"{Scheduler.Current} starts a second expiry thread");
         Scheduler.Current!.StartThread(run.Invoke);
     }
 }

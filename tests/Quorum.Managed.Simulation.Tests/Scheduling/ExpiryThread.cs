@@ -1,8 +1,9 @@
-namespace Quorum.Managed.Simulation.Tests;
+using Quorum.Managed.Simulation.Tests;
 
-// The static fields of the library's ExpiryThread, for one process: Planted/seams.txt. It is also the event on which
-// that thread waits.
-internal sealed class ExpiryState(SimulatedProcess process)
+namespace Quorum.Managed;
+
+// Takes the place of the library's own, which blocks. Each simulated process has one, with the real ExpiryTimers.
+internal sealed class ExpiryThread(SimulatedProcess process)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
 
@@ -10,17 +11,12 @@ internal sealed class ExpiryState(SimulatedProcess process)
     private Moment? _heldUpUntil;
     private bool _isSet;
 
-    public static ExpiryState Current => Scheduler.Current!.Expiry;
+    // Only timers ask, and they all run on this thread.
+    public static bool IsCurrent => true;
 
-    public Lock Gate { get; } = new();
-
-    public Array? Timers { get; set; }
-
-    public bool IsRunning { get; set; }
+    public ExpiryTimers Timers => field ??= new(Start, Wake);
 
     public bool IsWaiting => _wait?.Work is not null;
-
-    public int TimerCount => Timers?.Length ?? 0;
 
     // Since then the thread is on time. Its wait does not count a suspension of the machine, or one of the process
     // that came after it had read the clock.
@@ -28,7 +24,24 @@ internal sealed class ExpiryState(SimulatedProcess process)
         process.AwakeSince,
         Moment.Later(_heldUpUntil, process.Machine.WakesAt) is { Ticks: > 0 } woke ? woke + LongestWait : default);
 
-    public void Set()
+    public static IExpiryTimer Create(TimeProvider time, Action expire) =>
+        Scheduler.Current!.Expiry.Timers.Create(time, expire);
+
+    private void Start()
+    {
+        Checker.Require(!IsWaiting, $"{process} starts a second expiry thread");
+        process.StartThread(() => Verdict.Watch(RunAsync()));
+    }
+
+    private async Task RunAsync()
+    {
+        while (Timers.RunDue() is { } wait)
+        {
+            await WaitAsync(wait);
+        }
+    }
+
+    private void Wake()
     {
         _isSet = true;
         if (_wait is { Work: Action resume })
@@ -38,7 +51,7 @@ internal sealed class ExpiryState(SimulatedProcess process)
         }
     }
 
-    public async Task WaitAsync(TimeSpan limit)
+    private async Task WaitAsync(TimeSpan limit)
     {
         TaskCompletionSource over = new();
         _heldUpUntil = Scheduler.Now - Scheduler.StepBeganAt > LongestWait / 5 ? Scheduler.Now : _heldUpUntil;
