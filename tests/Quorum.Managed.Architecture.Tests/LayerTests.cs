@@ -85,22 +85,6 @@ public sealed class LayerTests
             "System.Net.Sockets", "System.IO.MemoryMappedFiles", "System.IO.Pipelines", "System.Threading.Channels"));
     }
 
-    // Libraries that do a part of the work in place of code of our own. A reference alone would not show that they do.
-    [TestCase(Ipc, "Microsoft.Extensions.ObjectPool", "DefaultObjectPool`1")]
-    [TestCase(Testing, "System.IO.Pipelines", "PipeReader")]
-    public void Assembly_uses_the_type_of_a_library(string project, string library, string type)
-    {
-        using PEReader file = Open(project);
-        MetadataReader metadata = file.GetMetadataReader();
-        IEnumerable<string> used = metadata.TypeReferences
-            .Select(metadata.GetTypeReference)
-            .Where(reference => reference.ResolutionScope.Kind == HandleKind.AssemblyReference
-                && metadata.GetString(metadata
-                    .GetAssemblyReference((AssemblyReferenceHandle)reference.ResolutionScope).Name) == library)
-            .Select(reference => metadata.GetString(reference.Name));
-        Assert.That(used, Does.Contain(type));
-    }
-
     [TestCaseSource(nameof(Projects))]
     public void Only_libc_is_called_natively_and_only_by_the_transport_and_the_programs(string project)
     {

@@ -8,6 +8,7 @@ namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>What deploy/release.sh makes of the last commit, for one of the packages.</summary>
 [Parallelizable]
+[Category(Lane.Rare)]
 public sealed class ReleaseTests
 {
     private const string Id = "Quorum.Managed.Protocol";

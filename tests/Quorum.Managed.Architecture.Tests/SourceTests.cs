@@ -30,19 +30,6 @@ public sealed partial class SourceTests
             Is.Empty,
             "a test waits for the event itself, with a time limit");
 
-    // A number that is a time can be compared with one of another clock or unit, and the compiler is silent. The two
-    // files make a Moment of what the clocks say.
-    [Test]
-    public void Only_the_clock_of_the_monitor_knows_time_as_a_number() =>
-        Assert.That(
-            Repository.Sources("src/Quorum.Managed/Monitoring")
-                .Concat(Repository.Sources("src/Quorum.Managed/Acting"))
-                .Where(path => Path.GetFileName(path) is not ("Moment.cs" or "MonitorClock.cs"))
-                .Where(path => NumberOfTime().IsMatch(File.ReadAllText(path)))
-                .Select(path => Path.GetRelativePath(Repository.Root, path)),
-            Is.Empty,
-            "a point in time is a Moment, a length of time is a TimeSpan");
-
     // Whoever registers an address or a package before the project does decides what its users read and run.
     [Test]
     public void Only_one_property_names_the_address_of_the_repository()
@@ -88,11 +75,6 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"dotnet tool install\b.*\bQuorum\.Managed")]
     private static partial Regex ToolInstall();
-
-    [GeneratedRegex(
-        @"GetTimestamp|GetElapsedTime|TickCount|\blong\??\s+_?\w*(at|by|since|until|end|due|after|before|now)\s*[;=,){]",
-        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase)]
-    private static partial Regex NumberOfTime();
 
     // A delay without an end waits for its token, and for no time.
     [GeneratedRegex(

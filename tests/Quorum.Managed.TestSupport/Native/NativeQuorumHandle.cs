@@ -66,15 +66,6 @@ public sealed unsafe class NativeQuorumHandle : IDisposable
         set => NativeException.ThrowUnlessOk(NativeQuorum.SetContext(Handle, value), "quorum_context_set");
     }
 
-    /// <summary>quorum_initialize, the call before models.</summary>
-    public static NativeQuorumHandle ConnectWithoutModel()
-    {
-        NativeQuorum.CallbacksV0 callbacks = new() { Notify = &OnNotifyV0 };
-        NativeError error = NativeQuorum.Initialize(out ulong handle, &callbacks, out uint type);
-        NativeException.ThrowUnlessOk(error, "quorum_initialize");
-        return new NativeQuorumHandle(handle, type);
-    }
-
     /// <summary>quorum_model_initialize with model 0 or 1.</summary>
     /// <exception cref="NativeException">It did not answer CS_OK.</exception>
     public static NativeQuorumHandle Connect(int model = 1, nint context = 0)

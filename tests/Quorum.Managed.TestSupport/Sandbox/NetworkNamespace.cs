@@ -10,9 +10,6 @@ namespace Quorum.Managed.TestSupport;
 /// </summary>
 public sealed class NetworkNamespace(string path)
 {
-    /// <summary>The namespace of the current process.</summary>
-    public static NetworkNamespace ForCurrentNode { get; } = new("/proc/self/ns/net");
-
     /// <summary>The path given to setns(2).</summary>
     public string Path { get; } = path;
 

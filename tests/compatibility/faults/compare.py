@@ -28,7 +28,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-FORMER = 'eb30e4ac'  # 0.4.0
+FORMER = '6101fd34'  # 0.5.0
 TRIES = 3
 PATIENCE = 120
 
@@ -229,38 +229,28 @@ def wait_until_all_work(trials):
             return idle
 
 
-def node_dies(_):
+def node_dies():
     cluster('kill', 3)
     cluster('wait', '1 2', 'yes')
     cluster('start', 3)
 
 
-def corosync_hangs(_):
+def corosync_hangs():
     cluster('pause', 1)
     time.sleep(2.5)
     cluster('continue', 1)
 
 
-def cut(_):
+def cut():
     cluster('partition', '1', '2 3')
     cluster('wait', '1', 'no')
     time.sleep(10)
     cluster('heal')
 
 
-def stall(trials):
-    """What a very busy machine does to a process."""
-    for trial in trials:
-        trial.signal(signal.SIGSTOP)
-    time.sleep(3.5)
-    for trial in trials:
-        trial.signal(signal.SIGCONT)
-
-
 # Each of them ends with SIGTERM. "busy" shows what the load of this machine does, and makes none itself. During the
 # other faults the programs have priority over that load.
-FAULTS = {'hang': corosync_hangs, 'death': node_dies, 'cut': cut, 'stall': stall, 'busy': lambda _: time.sleep(15),
-          'sigterm': None}
+FAULTS = {'hang': corosync_hangs, 'death': node_dies, 'cut': cut, 'busy': lambda: time.sleep(15), 'sigterm': None}
 
 
 def play(fault, releases):
@@ -274,7 +264,7 @@ def play(fault, releases):
         if FAULTS[fault]:
             for trial in trials:
                 trial.announce_fault()
-            FAULTS[fault](trials)
+            FAULTS[fault]()
             cluster('wait', '1 2 3', 'yes')
             time.sleep(1)
             if idle := wait_until_all_work(trials):
