@@ -10,7 +10,7 @@ internal sealed class ConformanceTests
     public void File_of_a_service_has_the_captured_bytes_and_their_fields(string service)
     {
         string written = ConformanceKit.Write(service);
-        if (Environment.GetEnvironmentVariable("QUORUM_TEST_WRITE_CONFORMANCE") == "1")
+        if (Environment.GetEnvironmentVariable("QUORUM_RECORD") == "1")
         {
             File.WriteAllText(ConformanceKit.PathOf(service), written);
         }
@@ -18,7 +18,7 @@ internal sealed class ConformanceTests
         Assert.That(
             File.ReadAllText(ConformanceKit.PathOf(service)),
             Is.EqualTo(written),
-            "run this test with QUORUM_TEST_WRITE_CONFORMANCE=1 to write the file");
+            "run this test with QUORUM_RECORD=1 to write the file");
     }
 
     [Test]

@@ -3,11 +3,10 @@
 # headers and the library of the directory that make-root.sh makes. trixie has musl 1.2.5, whose semaphores are others
 # than those of Debian bookworm's 1.2.3.
 #
-#   tests/versions/musl-cc.sh [arguments of gcc]      QUORUM_MUSL_RELEASE names another release than trixie
+#   tests/versions/musl-cc.sh [arguments of gcc]
 set -euo pipefail
 # CI needs trixie with Pacemaker anyway, and each root directory takes a minute to make.
-read -ra release <<<"${QUORUM_MUSL_RELEASE:-trixie pacemaker}"
-root=$("$(dirname "$0")/make-root.sh" "${release[@]}")
+root=$("$(dirname "$0")/make-root.sh" trixie pacemaker)
 musl=$(uname -m)-linux-musl
 library=$root/usr/lib/$musl
 exec gcc -static -nostdlib -nostdinc \

@@ -4,7 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Cli.Tests;
 
 /// <summary>
-/// The man pages and completions of deploy are what the options of the command give. QUORUM_UPDATE_DEPLOY=1 writes them
+/// The man pages and completions of deploy are what the options of the command give. QUORUM_RECORD=1 writes them
 /// anew.
 /// </summary>
 public sealed partial class GeneratedFileTests
@@ -24,7 +24,7 @@ public sealed partial class GeneratedFileTests
     [Test]
     public void Files_are_as_generated()
     {
-        bool update = Environment.GetEnvironmentVariable("QUORUM_UPDATE_DEPLOY") == "1";
+        bool update = Environment.GetEnvironmentVariable("QUORUM_RECORD") == "1";
         foreach ((string name, string text) in Files)
         {
             string path = Path.Combine(Folder, name);
@@ -37,7 +37,7 @@ public sealed partial class GeneratedFileTests
             Assert.That(
                 File.Exists(path) ? File.ReadAllText(path) : "",
                 Is.EqualTo(text),
-                name + ": another than the options give; run once with QUORUM_UPDATE_DEPLOY=1");
+                name + ": another than the options give; run once with QUORUM_RECORD=1");
         }
 
         string[] present =

@@ -9,7 +9,7 @@ namespace Quorum.Managed.Interop.Tests.Cluster;
 /// </summary>
 /// <remarks>
 /// QUORUM_LONG takes each pair of votequorum's options, and each set of nodes as the first that leaves. Without it
-/// QUORUM_FORECASTS is the number of sets for each configuration. QUORUM_FORECAST_SEED repeats a run.
+/// each configuration gets two sets.
 /// </remarks>
 [Parallelizable(ParallelScope.Children)]
 [Category(Lane.Votes), Category(Lane.Rare)]
@@ -23,9 +23,9 @@ public sealed class ExplanationClusterTests : CorosyncFixture
     private const string Breaker = "auto_tie_breaker: 1";
     private const string Highest = Breaker + "; auto_tie_breaker_node: highest";
     private const string Listed = Breaker + "; auto_tie_breaker_node: 2 1";
+    private const int Sets = 2;
 
-    private static readonly int Sets = LeaseSettings.Number("QUORUM_FORECASTS", 2);
-    private static readonly int Seed = LeaseSettings.Number("QUORUM_FORECAST_SEED", Environment.TickCount);
+    private static readonly int Seed = Rounds.Seed;
     private static readonly ClaimCount Total = new();
 
     // The votes of the nodes, and the quorum section. "algorithm" stands for a quorum device.

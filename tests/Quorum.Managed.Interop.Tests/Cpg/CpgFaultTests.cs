@@ -8,7 +8,7 @@ namespace Quorum.Managed.Interop.Tests.Cpg;
 /// Three nodes under random faults. On each a member of either library sends all the time, others join, leave and die.
 /// No two members disagree on the order, and only a ring that breaks loses messages.
 /// </summary>
-/// <remarks>QUORUM_LONG=N makes N times as many faults. QUORUM_FAULT_SEED repeats a run.</remarks>
+/// <remarks>QUORUM_LONG=N makes N times as many faults. QUORUM_SEED repeats a run.</remarks>
 [TestFixture(ClusterIpc.SharedMemory)]
 [TestFixture(ClusterIpc.Socket)]
 [NotWith(Surroundings.Bullseye, "Groups need corosync 3.1.6.")]
@@ -32,8 +32,7 @@ public sealed class CpgFaultTests(ClusterIpc ipc) : CorosyncFixture
     public async Task Random_faults_leave_one_order_and_lose_nothing()
     {
         Requirement.Check(NativeCpg.IsAvailable ? null : "There is no libcpg.so.4 (libcpg4).", Assert.Ignore, Assert.Fail);
-        string? given = Environment.GetEnvironmentVariable("QUORUM_FAULT_SEED");
-        int seed = given is null ? Environment.TickCount : int.Parse(given, CultureInfo.InvariantCulture);
+        int seed = Rounds.Seed;
         _random = new Random(seed);
         int faults = Faults * Rounds.Factor;
         Stopwatch watch = Stopwatch.StartNew();
@@ -77,7 +76,7 @@ public sealed class CpgFaultTests(ClusterIpc ipc) : CorosyncFixture
             }
 
             string run = string.Create(
-                CultureInfo.InvariantCulture, $"QUORUM_FAULT_SEED={seed}, {fault} faults, {watch.Elapsed.TotalSeconds:F0} s");
+                CultureInfo.InvariantCulture, $"QUORUM_SEED={seed}, {fault} faults, {watch.Elapsed.TotalSeconds:F0} s");
             await TestContext.Out.WriteLineAsync(
                 $"{run}, {_named} members, {_messages} messages told. Cut in two by a ring: {_strays.Count}");
         }

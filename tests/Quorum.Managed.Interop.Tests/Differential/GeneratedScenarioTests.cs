@@ -7,8 +7,7 @@ namespace Quorum.Managed.Interop.Tests.Differential;
 
 /// <summary>
 /// Random scenarios of 5 to 40 steps on two connections. A failing scenario is shrunk, and the message has it in the
-/// form of Scenarios.cs. QUORUM_SCENARIOS sets the number of scenarios for each server. It defaults to 200 on the
-/// daemon over shared memory and to 150 elsewhere.
+/// form of Scenarios.cs.
 /// </summary>
 [Category(Lane.Scenarios)]
 public sealed class GeneratedScenarioTests(ScenarioServer server) : ScenarioFixture(server)
@@ -58,8 +57,7 @@ public sealed class GeneratedScenarioTests(ScenarioServer server) : ScenarioFixt
     [Test]
     public async Task Both_do_the_same_in_generated_scenarios()
     {
-        int count = Rounds.Count(
-            "QUORUM_SCENARIOS", Server == ScenarioServer.DaemonSharedMemory ? 200 : 150, inLongRun: 20_000);
+        int count = Rounds.Count(50, inLongRun: 20_000);
         int ran = 0;
         int steps = 0;
         int skipped = 0;

@@ -10,7 +10,7 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// </summary>
 /// <remarks>
 /// <para>QUORUM_LEADER_FAULTS is the number of random faults, QUORUM_LEADER_KIND a part of the names of those to take, and
-/// QUORUM_FAULT_SEED repeats a run. Without them there are three faults. QUORUM_LEADER_CLUSTERS is the number of clusters
+/// QUORUM_SEED repeats a run. Without them there are three faults. QUORUM_LEADER_CLUSTERS is the number of clusters
 /// that share the faults and run at once. The run prints for how long nobody wrote; with QUORUM_RECORD=1 it plays the
 /// faults of docs/leader.md, and renews the table there.</para>
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
@@ -55,7 +55,7 @@ public sealed class LeaderFaultTests : CorosyncFixture
     [Test]
     public async Task Faults_never_make_two_leaders()
     {
-        int seed = LeaseSettings.Number("QUORUM_FAULT_SEED", Environment.TickCount);
+        int seed = Rounds.Seed;
         int number = LeaseSettings.Number("QUORUM_LEADER_FAULTS", 0);
         int clusters = LeaseSettings.Number("QUORUM_LEADER_CLUSTERS", 1);
         try

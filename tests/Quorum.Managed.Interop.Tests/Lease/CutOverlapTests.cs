@@ -5,18 +5,16 @@ namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>For how long the two sides of a cut say yes at once.</summary>
 /// <remarks>
-/// QUORUM_WAKEUPS is the number of cuts of each kind. The overlap of a one-way cut is printed and not judged: corosync
-/// itself gives it, because a node whose sending is cut hears its predecessor's old tokens. So only the long form
-/// makes such cuts.
+/// The overlap of a one-way cut is printed and not judged: corosync itself causes it, because a node whose sending is
+/// cut hears its predecessor's old tokens. So only the long form makes such cuts.
 /// </remarks>
 [Category(Lane.Leases), Category(Lane.Rare)]
 public sealed class CutOverlapTests : CorosyncFixture
 {
-    private static readonly int Cuts = Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
+    private static readonly int Cuts = Rounds.Count(1, inLongRun: 50);
 
-    private static readonly LeaseLinks[] Links = LeaseSettings.List<LeaseLinks>(
-        "QUORUM_LINKS",
-        Rounds.IsLong ? [LeaseLinks.Cut, LeaseLinks.SendingCut, LeaseLinks.ReceivingCut] : [LeaseLinks.Cut]);
+    private static readonly LeaseLinks[] Links =
+        Rounds.IsLong ? [LeaseLinks.Cut, LeaseLinks.SendingCut, LeaseLinks.ReceivingCut] : [LeaseLinks.Cut];
 
     // Each side learns of its ring by itself, up to 35 ms apart on a loaded machine. A monitor that is not told of the
     // cut goes on for its MaxStaleness of two seconds.

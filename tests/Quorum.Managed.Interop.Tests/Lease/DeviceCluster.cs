@@ -9,10 +9,9 @@ internal sealed class DeviceCluster : IAsyncDisposable
 
     private DeviceCluster(LeaseCluster lease) => _lease = lease;
 
-    public static async Task<DeviceCluster> StartAsync(ClusterTransport transport, TimeSpan? maxStaleness) =>
+    public static async Task<DeviceCluster> StartAsync(ClusterTransport transport) =>
         new(await LeaseCluster.StartAsync(
-            new CorosyncClusterOptions { Nodes = 2, Transport = transport, NetDevice = true },
-            maxStaleness: maxStaleness));
+            new CorosyncClusterOptions { Nodes = 2, Transport = transport, NetDevice = true }));
 
     /// <summary>Cuts the nodes off from each other, with one more fault of a node, until both daemons know.</summary>
     public async Task<DeviceCut> CutAsync(DeviceFault fault, int node)

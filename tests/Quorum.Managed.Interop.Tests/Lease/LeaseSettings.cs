@@ -29,9 +29,5 @@ internal static class LeaseSettings
             ? value
             : otherwise;
 
-    public static T[] List<T>(string variable, params T[] otherwise)
-        where T : struct, Enum =>
-        Read(variable) is { Length: > 0 } text ? [.. text.Split(',').Select(Enum.Parse<T>)] : otherwise;
-
     private static string? Read(string variable) => Environment.GetEnvironmentVariable(variable);
 }

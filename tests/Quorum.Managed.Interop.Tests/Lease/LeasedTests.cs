@@ -7,19 +7,17 @@ namespace Quorum.Managed.Interop.Tests;
 /// Each node of a cluster has a monitor with leased assurance, and faults come one after the other. The leased yes of a
 /// node must never overlap with that of a node in a ring without it.
 /// </summary>
-/// <remarks>
-/// QUORUM_LEASE_FAULTS is the number of faults of each cluster, QUORUM_LEASE_SEED makes another choice of nodes and
-/// times, and QUORUM_LEASE_KINDS names the faults, for example <c>Cut,Wake</c>.
-/// </remarks>
+/// <remarks>QUORUM_LONG plays every kind of fault. QUORUM_SEED makes another choice of nodes and times.</remarks>
 [Category(Lane.Leases)]
 public sealed class LeasedTests : CorosyncFixture
 {
-    private static readonly int Faults = Rounds.Count("QUORUM_LEASE_FAULTS", 4, inLongRun: 100);
+    private static readonly int Faults = Rounds.Count(4, inLongRun: 100);
 
-    private static readonly int Seed = LeaseSettings.Number("QUORUM_LEASE_SEED", 1);
+    private static readonly int Seed = Rounds.GivenSeed ?? 1;
 
-    private static readonly LeasedFault[] Kinds = LeaseSettings.List(
-        "QUORUM_LEASE_KINDS", LeasedFault.SendingCut, LeasedFault.Leave, LeasedFault.Wake, LeasedFault.HealMeanwhile);
+    private static readonly LeasedFault[] Kinds = Rounds.IsLong
+        ? Enum.GetValues<LeasedFault>()
+        : [LeasedFault.SendingCut, LeasedFault.Leave, LeasedFault.Wake, LeasedFault.HealMeanwhile];
 
     private static IEnumerable<TestCaseData> Cases => LeaseSettings.Cases(
         (2, ClusterTransport.Udpu),

@@ -5,15 +5,12 @@ namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>Two nodes with a real quorum device, cut off from each other: who says yes, and when.</summary>
 /// <remarks>
-/// QUORUM_WAKEUPS is the number of cuts of each kind, QUORUM_STALENESS the monitors' MaxStaleness in milliseconds.
 /// Without QUORUM_LONG the kinds are those that take less than a minute.
 /// </remarks>
 [Category(Lane.Leases)]
 public sealed class QuorumDeviceTests : CorosyncFixture
 {
-    private static readonly int Cuts = Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
-
-    private static readonly int Staleness = LeaseSettings.Number("QUORUM_STALENESS", 0);
+    private static readonly int Cuts = Rounds.Count(1, inLongRun: 50);
 
     // Each side learns of its ring by itself, up to 35 ms apart on a loaded machine. A monitor that does not wait for
     // the device says a wrong yes for 800 ms and more.
@@ -44,8 +41,7 @@ public sealed class QuorumDeviceTests : CorosyncFixture
     public async Task No_side_of_a_cut_says_yes_before_the_device_has_voted(
         DeviceFault fault, ClusterTransport transport)
     {
-        TimeSpan? staleness = Staleness > 0 ? TimeSpan.FromMilliseconds(Staleness) : null;
-        await using DeviceCluster cluster = await DeviceCluster.StartAsync(transport, staleness);
+        await using DeviceCluster cluster = await DeviceCluster.StartAsync(transport);
         List<string> wrong = [];
         for (int i = 0; i < Cuts; i++)
         {

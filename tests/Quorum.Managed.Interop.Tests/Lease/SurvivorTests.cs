@@ -4,15 +4,12 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>A node of the majority keeps its yes whatever happens to a node of the minority.</summary>
-/// <remarks>
-/// QUORUM_WAKEUPS is the number of rounds; each has six events. QUORUM_SECONDS is how long nothing happens.
-/// </remarks>
 [Category(Lane.Leases), Category(Lane.Rare)]
 public sealed class SurvivorTests : CorosyncFixture
 {
-    private static readonly int Rounds = TestSupport.Rounds.Count("QUORUM_WAKEUPS", 1, inLongRun: 50);
+    private static readonly int Rounds = TestSupport.Rounds.Count(1, inLongRun: 50);
 
-    private static readonly TimeSpan Peace = TimeSpan.FromSeconds(LeaseSettings.Number("QUORUM_SECONDS", 5));
+    private static readonly TimeSpan Peace = TimeSpan.FromSeconds(TestSupport.Rounds.Count(5, inLongRun: 600));
 
     // A busy machine must not look like a loss.
     private static readonly TimeSpan Staleness = TimeSpan.FromSeconds(20);

@@ -8,13 +8,12 @@ namespace Quorum.Managed.Interop.Tests;
 /// A cut leaves a node with its predecessor, which then sends it several copies of the totem token at once. The copies
 /// must not renew its lease, because the other side may be counting its wait already.
 /// </summary>
-/// <remarks>QUORUM_COPY_ROUNDS is how often each fault is played.</remarks>
 [Category(Lane.Leases)]
 [Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "It takes minutes. LeaseGroupClusterTests checks the facts on each release.")]
 public sealed class TokenCopyTests : CorosyncFixture
 {
-    private static readonly int Repeats = Rounds.Count("QUORUM_COPY_ROUNDS", 5, inLongRun: 20);
+    private static readonly int Repeats = Rounds.Count(5, inLongRun: 20);
 
     [Test]
     public async Task Doubled_packets_of_a_predecessor_that_stalls_renew_no_lease()

@@ -12,19 +12,19 @@ namespace Quorum.Managed.Interop.Tests;
 /// whose process stood still too, and one whose thread pool was blocked.
 /// </summary>
 /// <remarks>
-/// QUORUM_WAKEUPS is the number of wake-ups of each case. QUORUM_LINKS names the links, for example <c>Cut,Up</c>, and
-/// QUORUM_RINGS when another ring is formed, for example <c>Before,After</c>. Every third wake-up comes after a reload
-/// that made corosync's time-outs longer, and the next one after a reload that made them shorter.
+/// QUORUM_LONG plays each state of the links with each moment for another ring. Every third wake-up comes after a
+/// reload that made corosync's timeouts longer, and the next one after a reload that made them shorter.
 /// </remarks>
 [Category(Lane.Leases)]
 public sealed partial class WakeUpTests : CorosyncFixture
 {
-    private static readonly int WakeUps = Rounds.Count("QUORUM_WAKEUPS", 2, inLongRun: 50);
+    private static readonly int WakeUps = Rounds.Count(2, inLongRun: 50);
 
-    private static readonly LeaseLinks[] Links = LeaseSettings.List("QUORUM_LINKS", LeaseLinks.Cut, LeaseLinks.Up);
+    private static readonly LeaseLinks[] Links =
+        Rounds.IsLong ? Enum.GetValues<LeaseLinks>() : [LeaseLinks.Cut, LeaseLinks.Up];
 
-    private static readonly LeaseRings[] Rings = LeaseSettings.List(
-        "QUORUM_RINGS", LeaseRings.Before, LeaseRings.None, LeaseRings.During, LeaseRings.After);
+    private static readonly LeaseRings[] Rings =
+        [LeaseRings.Before, LeaseRings.None, LeaseRings.During, LeaseRings.After];
 
     private static IEnumerable<TestCaseData> Cases => LeaseSettings.Cases(
         (2, ClusterTransport.Udpu),

@@ -3,12 +3,12 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>The fencing tokens of all nodes of a real cluster under random faults, restarts among them.</summary>
-/// <remarks>QUORUM_TOKEN_FAULTS is the number of faults, QUORUM_TOKEN_SEED repeats a run.</remarks>
+/// <remarks>QUORUM_LONG=N makes N times as many faults.</remarks>
 [Category(Lane.Votes)]
 public sealed class FencingTokenTests : CorosyncFixture
 {
-    private static readonly int Faults = LeaseSettings.Number("QUORUM_TOKEN_FAULTS", 8);
-    private static readonly int Seed = LeaseSettings.Number("QUORUM_TOKEN_SEED", Environment.TickCount);
+    private static readonly int Faults = 8 * Rounds.Factor;
+    private static readonly int Seed = Rounds.Seed;
 
     private readonly List<(int Node, ulong Token, NodeList Members)> _seen = [];
 

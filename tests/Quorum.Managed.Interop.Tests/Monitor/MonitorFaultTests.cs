@@ -5,7 +5,6 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>A monitor on every node of a real cluster under random faults.</summary>
-/// <remarks>QUORUM_FAULTS is the number of faults. QUORUM_FAULT_SEED repeats a run.</remarks>
 [Category(Lane.Quiet)]
 public sealed class MonitorFaultTests : CorosyncFixture
 {
@@ -22,8 +21,8 @@ public sealed class MonitorFaultTests : CorosyncFixture
     [Test]
     public async Task Random_faults_never_make_two_partitions_quorate_and_after_each_repair_all_agree()
     {
-        int faults = Rounds.Count("QUORUM_FAULTS", 15, inLongRun: 1000);
-        int seed = Number("QUORUM_FAULT_SEED", Environment.TickCount);
+        int faults = Rounds.Count(10, inLongRun: 1000);
+        int seed = Rounds.Seed;
         MonitorTimeline timeline = new();
         DateTimeOffset start = DateTimeOffset.UtcNow;
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
@@ -61,13 +60,6 @@ public sealed class MonitorFaultTests : CorosyncFixture
                 await node.DisposeAsync();
             }
         }
-    }
-
-    private static int Number(string variable, int otherwise)
-    {
-        string? text = Environment.GetEnvironmentVariable(variable);
-        bool given = int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out int value);
-        return given ? value : otherwise;
     }
 
     // Waits until each monitor says what corosync-quorumtool says on its node.

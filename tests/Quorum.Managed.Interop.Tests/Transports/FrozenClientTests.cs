@@ -19,7 +19,7 @@ public sealed class FrozenClientTests : CorosyncFixture
     private const double Goal = 20;
 
     // The points of each transport.
-    private static readonly int Points = Rounds.Count("QUORUM_STEPS", 30, inLongRun: 500);
+    private static readonly int Points = Rounds.Count(30, inLongRun: 500);
 
     private readonly List<double> _asks = [];
     private readonly List<double> _connects = [];

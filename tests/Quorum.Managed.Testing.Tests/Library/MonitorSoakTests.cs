@@ -6,7 +6,7 @@ namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>
 /// A monitor for a day, on a clock that runs a hundred times as fast, whose connections to corosync keep failing.
-/// QUORUM_SOAK_HOURS says how many hours of that clock.
+/// With QUORUM_LONG it runs for a day of that clock.
 /// </summary>
 [NonParallelizable]
 [Category(Lane.Slow)]
@@ -14,7 +14,7 @@ public sealed class MonitorSoakTests
 {
     private const int Factor = 100;
 
-    private static readonly TimeSpan Length = TimeSpan.FromHours(Rounds.Count("QUORUM_SOAK_HOURS", 0.15, inLongRun: 24));
+    private static readonly TimeSpan Length = TimeSpan.FromHours(Rounds.Count(0.15, inLongRun: 24));
 
     private static readonly Predicate<QuorumSnapshot> NotKnown = static told => told.State == QuorumState.Unknown;
 

@@ -6,7 +6,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>
-/// Connections made and ended in every way, again and again: nothing may be left. QUORUM_SOAK says how many cycles.
+/// Connections made and ended in every way, again and again: nothing may be left.
 /// </summary>
 [NonParallelizable]
 [Category(Lane.Slow)]
@@ -15,7 +15,7 @@ public sealed class SoakTests
     // Each cycle has this many calls that race with the end of their connection.
     private const int Calls = 10;
 
-    private static readonly int Cycles = Rounds.Count("QUORUM_SOAK", 300, inLongRun: 50_000);
+    private static readonly int Cycles = Rounds.Count(300, inLongRun: 50_000);
 
     private static readonly Func<QuorumConnection, Task>[] Each =
     [
