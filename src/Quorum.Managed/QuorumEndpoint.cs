@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Globalization;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
@@ -8,6 +10,7 @@ namespace Quorum.Managed;
 /// libqb names a service's socket after the service, so the address of one service gives those of the others:
 /// <see cref="AddressesOf"/>. Immutable. Source: protocol-docs/handshake.md, "Finding the daemon".
 /// </remarks>
+[TypeConverter(typeof(EndpointConverter))]
 public sealed record QuorumEndpoint
 {
     /// <summary>The environment variable that <see cref="Default"/> reads: QUORUM_ENDPOINT.</summary>
@@ -196,4 +199,15 @@ public sealed record QuorumEndpoint
 
         return address.IsPath ? IpcAddress.Path(value) : IpcAddress.Abstract(value);
     }
+}
+
+// Without it, .NET's configuration binder ignores an endpoint, and the program watches another daemon.
+internal sealed class EndpointConverter : TypeConverter
+{
+    public override bool CanConvertFrom(ITypeDescriptorContext? context, Type sourceType) =>
+        sourceType == typeof(string);
+
+    // An empty value counts as none, as in the settings of a host.
+    public override object ConvertFrom(ITypeDescriptorContext? context, CultureInfo? culture, object value) =>
+        string.IsNullOrWhiteSpace((string)value) ? QuorumEndpoint.Default : QuorumEndpoint.Parse((string)value);
 }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text;
+
 namespace Quorum.Managed;
 
 /// <summary>
@@ -5,7 +8,7 @@ namespace Quorum.Managed;
 /// </summary>
 public sealed record RunWhileQuorateOptions
 {
-    private readonly TimeSpan? _grace;
+    private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
 
     /// <summary>
     /// Defaults to 10 s; from zero to a day, or <see cref="Timeout.InfiniteTimeSpan"/> to wait without limit. How long
@@ -18,8 +21,8 @@ public sealed record RunWhileQuorateOptions
     /// </remarks>
     public TimeSpan Grace
     {
-        get => _grace ?? TimeSpan.FromSeconds(10);
-        init => _grace = value;
+        get => _grace.Read(this);
+        init => _grace.Write(this, value);
     }
 
     /// <summary>
@@ -44,7 +47,8 @@ public sealed record RunWhileQuorateOptions
     public bool Strict { get; init; }
 
     // leastLeft: what the lease has left just before it is renewed; null if that is not known.
-    internal TimeSpan GraceFor(TimeSpan? leastLeft) => _grace ?? (Strict ? DefaultGrace.For(leastLeft, Grace) : Grace);
+    internal TimeSpan GraceFor(TimeSpan? leastLeft) =>
+        _grace.Given ?? (Strict ? DefaultGrace.For(leastLeft, Grace) : Grace);
 
     internal void Validate(QuorumAssurance assurance)
     {
@@ -64,6 +68,16 @@ public sealed record RunWhileQuorateOptions
         }
 
         Check(SettleTime, nameof(SettleTime));
+    }
+
+    // For ToString. With Strict, the default grace depends on the cluster.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        string limit = Strict && _grace.Given is null ? "at most " : "";
+        _ = builder.Append(
+            CultureInfo.InvariantCulture,
+            $"Grace = {limit}{Grace}, SettleTime = {SettleTime}, Restart = {Restart}, Strict = {Strict}");
+        return true;
     }
 
     private static void Check(TimeSpan value, string name)

@@ -9,6 +9,8 @@ namespace Quorum.Managed;
 /// </summary>
 public record CorosyncConnectionOptions
 {
+    private OptionValue<int> _maxMessageSize = new(64 * 1024);
+
     /// <summary>
     /// Where the daemon is. Defaults to <see cref="QuorumEndpoint.Default"/>: the value of the environment variable
     /// QUORUM_ENDPOINT, or automatic if the variable is not set. An endpoint that is given here takes precedence over
@@ -37,8 +39,8 @@ public record CorosyncConnectionOptions
     /// </summary>
     public int MaxMessageSize
     {
-        get => GivenMaxMessageSize ?? 64 * 1024;
-        init => GivenMaxMessageSize = value;
+        get => _maxMessageSize.Read(this);
+        init => _maxMessageSize.Write(this, value);
     }
 
     /// <summary>
@@ -59,7 +61,11 @@ public record CorosyncConnectionOptions
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
 
     // Null if the user has not chosen a size. A monitor then has its own default.
-    internal int? GivenMaxMessageSize { get; init; }
+    internal int? GivenMaxMessageSize
+    {
+        get => _maxMessageSize.Given;
+        init => _maxMessageSize.Given = value;
+    }
 
     // Whether connecting tries again while the daemon starts. libquorum does not.
     internal bool WaitsForStart { get; init; } = true;
@@ -143,7 +149,8 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// <summary>What <see cref="QuorumConnection.Context"/> is at first. Defaults to <see langword="null"/>.</summary>
     public object? Context { get; init; }
 
-    internal static QuorumConnectionOptions Default { get; } = new();
+    // A new object each time, because .NET's configuration binder writes into the object that a property has.
+    internal static QuorumConnectionOptions Default => new();
 
     internal override void Validate()
     {

@@ -1,0 +1,100 @@
+using System.Collections;
+using System.Reflection;
+using Microsoft.Extensions.Configuration;
+using Quorum.Managed.AspNetCore;
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Testing;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>Options that .NET's own binder has filled are the same as those that are written in code.</summary>
+public sealed class BoundOptionsTests
+{
+    private static readonly Type[] OneOfEachPackage =
+    [
+        typeof(QuorumMonitor), typeof(IpcAddress), typeof(QuorumSimulator), typeof(QuorumMonitorSettings),
+        typeof(RequireQuorumOptions),
+    ];
+
+    private static IEnumerable<Type> Types => OneOfEachPackage.SelectMany(static type => type.Assembly.ExportedTypes)
+        .Where(static type => IsOptions(type) || type.Name.EndsWith("Settings", StringComparison.Ordinal));
+
+    [TestCaseSource(nameof(Types))]
+    public void Each_key_gives_what_its_property_gives(Type type)
+    {
+        foreach ((string key, object written) in WithOneValue(type))
+        {
+            object bound = Read(key).Get(type)!;
+            Assert.That(Describe(bound), Is.EqualTo(Describe(written)), key);
+
+            // Records also compare what is not public, but they compare lists by reference.
+            if (IsOptions(type) && !key.Contains(":0=", StringComparison.Ordinal))
+            {
+                Assert.That(bound, Is.EqualTo(written), key);
+            }
+        }
+    }
+
+    [Test]
+    public void Binding_a_monitor_changes_no_other_options()
+    {
+        _ = Read("Connection:SharedMemoryDirectory=/other").Get<QuorumMonitorOptions>();
+        Assert.That(new QuorumMonitorOptions().Connection, Is.EqualTo(new QuorumConnectionOptions()));
+    }
+
+    [Test]
+    public void Strict_fits_the_grace_to_the_lease_unless_one_was_given_even_if_that_is_the_usual_one()
+    {
+        TimeSpan lease = TimeSpan.FromSeconds(2);
+        RunWhileQuorateOptions unset = Read("Strict=true").Get<RunWhileQuorateOptions>()!;
+        Assert.That(unset.GraceFor(lease), Is.LessThan(lease));
+        Assert.That(unset.ToString(), Does.Contain("Grace = at most 00:00:10"));
+
+        RunWhileQuorateOptions given = Read("Strict=true", "Grace=00:00:10").Get<RunWhileQuorateOptions>()!;
+        Assert.That(given.GraceFor(lease), Is.EqualTo(TimeSpan.FromSeconds(10)));
+        Assert.That(unset with { Grace = unset.Grace }, Is.EqualTo(given));
+    }
+
+    private static bool IsOptions(Type type) => type.Name.EndsWith("Options", StringComparison.Ordinal);
+
+    private static IConfigurationRoot Read(params string[] keys) =>
+        new ConfigurationBuilder().AddCommandLine(keys).Build();
+
+    private static string Describe(object? value) => value switch
+    {
+        IEnumerable list and not string => string.Join(',', list.Cast<object>()),
+        not null when Types.Contains(value.GetType()) =>
+            string.Join(' ', value.GetType().GetProperties().Select(each => Describe(each.GetValue(value)))),
+        _ => $"{value}",
+    };
+
+    // For each property: a line of configuration, and the options with that value.
+    private static IEnumerable<(string Key, object Options)> WithOneValue(Type type)
+    {
+        foreach (PropertyInfo property in type.GetProperties().Where(static each => each.CanWrite))
+        {
+            Type kind = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+            IEnumerable<(string, object)> values = IsOptions(kind)
+                ? WithOneValue(kind).Select(static inner => (":" + inner.Key, inner.Options))
+                : ValuesOf(kind).Select(static value => ((value is Array ? ":0=" : "=") + Describe(value), value));
+            foreach ((string key, object value) in values)
+            {
+                object options = Activator.CreateInstance(type)!;
+                property.SetValue(options, value);
+                yield return (property.Name + key, options);
+            }
+        }
+    }
+
+    // None for callbacks, clocks and other objects that no text can describe.
+    private static IEnumerable<object> ValuesOf(Type type)
+    {
+        object[] values =
+        [
+            true, false, 65536, 7u, "text", TimeSpan.FromSeconds(10), new[] { 110u }, QuorumEndpoint.Path("/run/other"),
+        ];
+        return type.IsEnum ? Enum.GetValues(type).Cast<object>()
+            : type == typeof(object) ? []
+            : values.Where(type.IsInstanceOfType);
+    }
+}
