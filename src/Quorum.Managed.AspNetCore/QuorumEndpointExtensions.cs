@@ -82,10 +82,12 @@ public static partial class QuorumEndpointExtensions
         }
 
         CancellationToken aborted = context.RequestAborted;
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted, lost);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        Task cancelling = Task.CompletedTask;
         context.RequestAborted = either.Token;
         try
         {
+            using CancellationTokenRegistration link = lost.UnsafeRegister(_ => cancelling = CancelAsync(either), null);
             await next(context).ConfigureAwait(false);
         }
         catch (Exception e) when (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
@@ -99,11 +101,32 @@ public static partial class QuorumEndpointExtensions
         finally
         {
             context.RequestAborted = aborted;
+            await cancelling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancelling.Exception is { } failure)
+            {
+                Logger(context).CancelledRequestFailed(failure, context.GetEndpoint()?.DisplayName);
+            }
         }
 
         if (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
         {
             await EndAsync(context, monitor, options).ConfigureAwait(false);
+        }
+    }
+
+    // A request's callbacks can block, as when a driver cancels a query over the network that has just failed. They get
+    // a thread of their own, so that they hold up no other request and do not wait for a starved pool.
+    private static Task CancelAsync(CancellationTokenSource request)
+    {
+        try
+        {
+            return Task.Factory.StartNew(
+                request.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        catch (TaskSchedulerException)
+        {
+            // There is no thread to be had.
+            return request.CancelAsync();
         }
     }
 

@@ -162,6 +162,31 @@ public sealed class RequireQuorumTests
             _ = ((IEndpointRouteBuilder)app).DataSources.SelectMany(static source => source.Endpoints).ToArray());
     }
 
+    [Test]
+    public async Task Request_whose_cancellation_blocks_does_not_keep_another_from_hearing_of_the_loss()
+    {
+        using FakeQuorumMonitor monitor = new();
+        monitor.SetQuorate();
+        using CountdownEvent running = new(2);
+        using Barrier bothHeard = new(2);
+        int heardTogether = 0;
+        await using WebApplication app = await StartAsync(monitor, app => app.MapGet("/", async (HttpContext context) =>
+        {
+            TaskCompletionSource<bool> heard = new();
+            _ = context.RequestAborted.Register(() => heard.SetResult(bothHeard.SignalAndWait(Wait.Bound)));
+            running.Signal();
+            Interlocked.Add(ref heardTogether, await heard.Task ? 1 : 0);
+        }).RequireQuorum());
+        using HttpClient client = ClientOf(app);
+        Task<HttpResponseMessage[]> answers = Task.WhenAll(GetAsync(client, "/"), GetAsync(client, "/"));
+        await Wait.UntilAsync(() => running.IsSet, "both requests");
+
+        monitor.SetInquorate();
+
+        Array.ForEach(await answers, static answer => answer.Dispose());
+        Assert.That(heardTogether, Is.EqualTo(2));
+    }
+
     [TestCase(0)]
     [TestCase(86401)]
     public void Wrong_option_is_refused(int seconds)

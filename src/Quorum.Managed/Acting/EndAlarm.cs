@@ -6,6 +6,9 @@ namespace Quorum.Managed;
 // needs no thread of the pool.
 internal sealed class EndAlarm : IDisposable
 {
+    // An end can also move closer, when a reload shortens corosync's timeouts. Nothing announces that.
+    private static readonly TimeSpan LongestSleep = TimeSpan.FromMilliseconds(250);
+
     private readonly IActingPeriod _period;
     private readonly TimeProvider _time;
     private readonly TimeSpan _grace;
@@ -31,8 +34,9 @@ internal sealed class EndAlarm : IDisposable
 
     private void Check()
     {
-        if (_period.RenewEnd() - _grace is { } due && _time.Now() < due)
+        if (_period.RenewEnd() - _grace is { } due && _time.Now() is var now && now < due)
         {
+            due = due - now > LongestSleep ? now + LongestSleep : due;
             _timer.SetTo(due);
         }
         else

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Quorum.Managed;
 
@@ -15,7 +16,7 @@ internal sealed class FinishedWork
 
     private readonly Lock _lock = new();
     private readonly Queue<CancellationTokenSource> _recent = new();
-    private ConditionalWeakTable<CancellationTokenSource, object?>? _older;
+    private OlderTokens? _older;
     private bool _isLost;
 
     public void Keep(CancellationTokenSource source, Action<Exception>? unobservedError)
@@ -26,8 +27,8 @@ internal sealed class FinishedWork
             {
                 if (_recent.Count == RecentCount)
                 {
-                    _older ??= [];
-                    _older.Add(_recent.Dequeue(), null);
+                    _older ??= new OlderTokens();
+                    _older.Add(_recent.Dequeue());
                 }
 
                 _recent.Enqueue(source);
@@ -41,18 +42,73 @@ internal sealed class FinishedWork
     // Quorum is lost. The callbacks run on the thread pool, because each of them may block.
     public void Lose(Action<Exception>? unobservedError)
     {
-        CancellationTokenSource[] sources;
+        CancellationTokenSource[] recent;
+        OlderTokens? older;
         lock (_lock)
         {
             _isLost = true;
-            sources = [.. _recent, .. _older?.Select(static entry => entry.Key) ?? []];
+            recent = [.. _recent];
             _recent.Clear();
+            older = _older;
             _older = null;
         }
 
-        foreach (CancellationTokenSource source in sources)
+        foreach (CancellationTokenSource source in recent)
+        {
+            Cancel(source, unobservedError);
+        }
+
+        older?.Lose(unobservedError);
+    }
+
+    // Cancelling throws if the work has disposed its token's WaitHandle. The other tokens must still be cancelled.
+    private static void Cancel(CancellationTokenSource source, Action<Exception>? unobservedError)
+    {
+        try
         {
             LossSignal.Close(source, unobservedError);
+        }
+        catch (ObjectDisposedException e)
+        {
+            UserCode.Report(unobservedError, e);
+        }
+    }
+
+    private sealed class OlderTokens
+    {
+        private readonly ConditionalWeakTable<CancellationTokenSource, object?> _sources = [];
+
+        // A token's WaitHandle does not keep the token alive, and a thread that waits holds only the SafeWaitHandle.
+        // The source is not the value here, because its callbacks would then survive until the key was finalized.
+        private readonly ConditionalWeakTable<SafeWaitHandle, EventWaitHandle> _handles = [];
+
+        public void Add(CancellationTokenSource source)
+        {
+            _sources.Add(source, null);
+            if (source.Token.WaitHandle is EventWaitHandle handle)
+            {
+                _ = _handles.TryAdd(handle.SafeWaitHandle, handle);
+            }
+        }
+
+        public void Lose(Action<Exception>? unobservedError)
+        {
+            foreach ((CancellationTokenSource source, _) in _sources)
+            {
+                Cancel(source, unobservedError);
+            }
+
+            foreach ((_, EventWaitHandle handle) in _handles.Where(static entry => !entry.Key.IsClosed))
+            {
+                try
+                {
+                    _ = handle.Set();
+                }
+                catch (ObjectDisposedException)
+                {
+                    // Nobody held the handle, and it has just been finalized.
+                }
+            }
         }
     }
 }

@@ -8,15 +8,20 @@ internal static class LossSignal
     // PublishedSnapshot.WaitForLoss waits until the token is cancelled.
     public static void Send(CancellationTokenSource lost, Action<Exception>? unobservedError)
     {
-        try
+        if (!TryStart(() => Cancel(lost, unobservedError)))
         {
-            Thread thread = new(() => Cancel(lost, unobservedError)) { IsBackground = true, Name = "quorum lost" };
-            thread.UnsafeStart();
-        }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
-        {
-            // There is no thread to be had. The token is cancelled all the same, its callbacks run on the pool.
+            // The token is cancelled all the same. Its callbacks run on the pool.
             Close(lost, unobservedError);
+        }
+    }
+
+    // For a step that follows a loss and can take long. The calling thread may have yet to tell other work, so it runs
+    // the step itself only if there is no thread to be had.
+    public static void RunAside(Action step)
+    {
+        if (!TryStart(step))
+        {
+            step();
         }
     }
 
@@ -32,6 +37,20 @@ internal static class LossSignal
                 CancellationToken.None,
                 TaskContinuationOptions.OnlyOnFaulted,
                 TaskScheduler.Default);
+        }
+    }
+
+    private static bool TryStart(Action step)
+    {
+        try
+        {
+            Thread thread = new(step.Invoke) { IsBackground = true, Name = "quorum lost" };
+            thread.UnsafeStart();
+            return true;
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            return false;
         }
     }
 

@@ -46,17 +46,30 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
         _isClosed = true;
         try
         {
-            // Running work comes first, because finished work can have very many tokens.
             LossSignal.Send(_work, unobservedError);
-            if (isLost)
-            {
-                Finished.Lose(unobservedError);
-            }
         }
         finally
         {
             // Readers of the state wait for both.
             LossSignal.Send(_users, unobservedError);
         }
+
+        if (isLost)
+        {
+            LossSignal.RunAside(() => TellFinishedWork(unobservedError));
+        }
+    }
+
+    // Finished work comes last, because it can have very many tokens. The thread that closes the period has no time for
+    // them: it holds the monitor's lock, and can be the one that ends all leases and terms of this process.
+    private void TellFinishedWork(Action<Exception>? unobservedError)
+    {
+        SpinWait spin = default;
+        while (!_work.IsCancellationRequested || !_users.IsCancellationRequested)
+        {
+            spin.SpinOnce();
+        }
+
+        Finished.Lose(unobservedError);
     }
 }

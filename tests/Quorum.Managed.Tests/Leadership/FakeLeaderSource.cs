@@ -10,6 +10,9 @@ internal sealed class FakeLeaderSource : ILeaderSource
 
     public ulong TokenAbove { get; private set; }
 
+    // The last one.
+    public Candidacy? Candidacy { get; private set; }
+
     public FakeTerm Give(ulong token, Moment? end = null)
     {
         FakeTerm term = new(token, end);
@@ -20,6 +23,7 @@ internal sealed class FakeLeaderSource : ILeaderSource
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         TokenAbove = candidacy.TokenAbove;
+        Candidacy = candidacy;
         return await _terms.Reader.ReadAsync(cancellationToken);
     }
 }
@@ -30,7 +34,7 @@ internal sealed class FakeTerm(ulong token, Moment? end) : ILeaderTerm
     private readonly CancellationTokenSource _lost = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public LeaderSource Source => end is null ? LeaderSource.Pacemaker : LeaderSource.Election;
+    public LeaderSource Source { get; } = end is null ? LeaderSource.Pacemaker : LeaderSource.Election;
 
     public ulong Token => token;
 
@@ -48,7 +52,16 @@ internal sealed class FakeTerm(ulong token, Moment? end) : ILeaderTerm
     // What EndAsync was told.
     public bool? StaysCandidate { get; private set; }
 
-    public Moment? RenewEnd() => end;
+    public Func<Moment?> End { get; set; } = () => end;
+
+    public Func<string?> Reason { get; set; } = static () => null;
+
+    public string? EndReason => Reason();
+
+    // EndAsync takes until this completes.
+    public Task Leaving { get; set; } = Task.CompletedTask;
+
+    public Moment? RenewEnd() => End();
 
     public void Lose() => _lost.Cancel();
 
@@ -56,6 +69,6 @@ internal sealed class FakeTerm(ulong token, Moment? end) : ILeaderTerm
     {
         StaysCandidate = staysCandidate;
         _ended.SetResult();
-        return ValueTask.CompletedTask;
+        return new ValueTask(Leaving);
     }
 }

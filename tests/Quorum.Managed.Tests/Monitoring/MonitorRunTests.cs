@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
@@ -134,7 +135,7 @@ public sealed class MonitorRunTests : MonitorFixture
         Assert.That(tokens.Count(static token => token.IsCancellationRequested), Is.Zero, "no emergency stop fires");
         Daemon.Say(false, Ring, All);
         await WaitAsync(snapshot => snapshot.State == QuorumState.Inquorate);
-        Assert.That(tokens.Count(static token => !token.IsCancellationRequested), Is.Zero);
+        await Wait.UntilAsync(() => tokens.TrueForAll(static token => token.IsCancellationRequested), "all tokens");
     }
 
     [Test]

@@ -1,0 +1,133 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Win32.SafeHandles;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Tests;
+
+/// <summary>Whoever acts hears of a loss first, and in time.</summary>
+public sealed class LossOrderTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Test]
+    public async Task Finished_work_hears_after_running_work_and_takes_no_time_of_the_thread_that_ends_the_period()
+    {
+        using MonitorIdentity identity = MonitorIdentity.Take("period");
+        using MonitorCore core = new(new() { Identity = identity }, new SuspendableTimeProvider(), static _ => { });
+        QuoratePeriod period = new(core, default, null);
+        KeepTokenThatReportsItsTurn(period.Finished);
+        TaskCompletionSource<(bool, bool)> seen = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Thread closing = Thread.CurrentThread;
+
+        period.Close(isLost: true, _ => seen.SetResult((period.HasEnded, Thread.CurrentThread != closing)));
+
+        Assert.That(await Wait.ForAsync(seen.Task), Is.EqualTo((true, true)));
+    }
+
+    [Test]
+    public void Work_that_finishes_while_finished_work_is_being_told_hears_of_the_loss_too()
+    {
+        using CancellationTokenSource late = new();
+        FinishedWork finished = new();
+        KeepTokenThatReportsItsTurn(finished);
+        finished.Lose(_ => finished.Keep(late, null));
+        Assert.That(late.IsCancellationRequested);
+    }
+
+    // A thread that waits holds no more than the SafeWaitHandle.
+    [Test]
+    public void Wait_handle_of_old_work_is_set_although_nothing_holds_its_token()
+    {
+        FinishedWork finished = new();
+        using ManualResetEvent waiting = new(false) { SafeWaitHandle = KeepOne(finished) };
+        WeakReference forgotten = Forget(finished);
+        for (int i = 0; i < 1000; i++)
+        {
+            _ = Forget(finished);
+        }
+
+        GC.Collect();
+        Assert.That((waiting.WaitOne(0), forgotten.IsAlive), Is.EqualTo((false, false)));
+        finished.Lose(null);
+        Assert.That(waiting.WaitOne(0));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Forget(FinishedWork finished) => new(KeepOne(finished));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static SafeWaitHandle KeepOne(FinishedWork finished)
+        {
+            CancellationTokenSource source = new();
+            finished.Keep(source, null);
+            return source.Token.WaitHandle.SafeWaitHandle;
+        }
+    }
+
+    // That thread has yet to tell other work, and the caller's code may block.
+    [Test]
+    public async Task Caller_of_stopped_work_does_not_continue_on_the_thread_that_reports_the_loss()
+    {
+        SharedTerm term = new("billing", new FakeTerm(1, null));
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        PeriodWork work = new(Hang, TimeSpan.Zero, false, TimeProvider.System, null) { Owner = term };
+        Task<Thread> caller = CallAsync();
+        await Wait.ForAsync(started.Task);
+
+        Thread reporting = new(term.Stop);
+        reporting.Start();
+
+        Assert.That(await Wait.ForAsync(caller), Is.Not.SameAs(reporting));
+
+        async Task<Thread> CallAsync()
+        {
+            await ((Task)work.RunAsync(term, default)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Thread.CurrentThread;
+        }
+
+        Task Hang(CancellationToken lost)
+        {
+            started.SetResult();
+            return new TaskCompletionSource().Task;
+        }
+    }
+
+    [Test]
+    public async Task Work_keeps_its_grace_if_the_end_of_its_period_moves_closer()
+    {
+        SuspendableTimeProvider time = new();
+        Moment end = time.Now() + TimeSpan.FromHours(1);
+        SharedTerm term = new("billing", new FakeTerm(1, end) { End = () => end });
+        using EndAlarm alarm = new(term, time, Second, null);
+
+        end = time.Now() + (1.5 * Second);
+        time.Advance(0.5 * Second);
+
+        await Wait.UntilAsync(() => alarm.Token.IsCancellationRequested, "the alarm");
+    }
+
+    [Test]
+    public void Suspension_while_the_end_of_a_term_is_read_leaves_no_time([Values] bool isReadByWork)
+    {
+        SuspendableTimeProvider time = new();
+        Moment end = time.Now() + (2 * Second);
+        SharedTerm term = new("billing", new FakeTerm(1, end) { End = ReadAndSuspend });
+        PeriodWork work = new(static _ => Task.CompletedTask, Second, true, time, null) { Owner = term };
+        Leadership leadership = new(term, time, static _ => { }, default);
+
+        Assert.That(isReadByWork ? leadership.Remaining == TimeSpan.Zero : work.RenewAndCheckEnding(term));
+
+        Moment? ReadAndSuspend()
+        {
+            time.Jump(5 * Second);
+            return end;
+        }
+    }
+
+    // Cancelling this token fails, and the error is reported at once, on the same thread.
+    private static void KeepTokenThatReportsItsTurn(FinishedWork finished)
+    {
+        CancellationTokenSource source = new();
+        source.Token.WaitHandle.Dispose();
+        finished.Keep(source, null);
+    }
+}
