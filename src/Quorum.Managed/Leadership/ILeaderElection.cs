@@ -26,6 +26,11 @@ public interface ILeaderElection
     /// What keeps this process from leading or from knowing who leads, such as a corosync that cannot be reached;
     /// <see langword="null"/> when nothing does. It is not an error that another process was chosen.
     /// </summary>
+    /// <remarks>
+    /// If nothing else is wrong, it says why the last term has ended: from the moment at which the work is told to stop,
+    /// until this process leads again or another leader is known. Work that finishes, resigns or is cancelled by its
+    /// caller leaves no error.
+    /// </remarks>
     Exception? Error { get; }
 
     /// <summary>

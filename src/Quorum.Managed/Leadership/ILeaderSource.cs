@@ -18,6 +18,10 @@ internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, Action<Excep
 {
     // Gets a sentence for the log about a setting that works, but should be corrected.
     public Action<string> Warn { get; init; } = static _ => { };
+
+    // Gets why no term can begin although nothing has failed, in the form of ILeaderTerm.EndReason, and null when that
+    // has passed. A reason may be repeated. Unlike an error of Report, it changes no exit code and no health check.
+    public Action<string?> Waits { get; init; } = static _ => { };
 }
 
 // The time for which this process leads. Any thread may use it at any time.

@@ -10,8 +10,10 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
     private volatile SharedTerm? _last;
     private ulong _tokenAbove;
 
-    // As Candidacy has it.
+    // As Candidacy has them.
     public Action<string> Warn { get; init; } = static _ => { };
+
+    public Action<string?> Waits { get; init; } = static _ => { };
 
     // Waits until this process leads. The caller leaves the term when it is done.
     public async Task<SharedTerm> EnterAsync(TimeSpan? grace, CancellationToken cancellationToken)
@@ -29,7 +31,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
                 await last.Ended.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, report) { Warn = Warn };
+            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, report) { Warn = Warn, Waits = Waits };
             return _last = new SharedTerm(
                 election, await source.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false));
         }
@@ -76,7 +78,9 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
 
         if (_last is { } last && (last == refused || last.Term.Token < highestSeen))
         {
-            last.Lose();
+            last.Lose(
+                $"a store has refused the fencing token {last.Term.Token}, because it has seen {highestSeen}. This "
+                + "process leads again only with a higher token");
         }
     }
 }
@@ -96,6 +100,7 @@ internal sealed class SharedTerm : IActingPeriod
     private readonly TaskCompletionSource _givenUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _users = 1;
     private volatile bool _isForfeited;
+    private volatile string? _reason;
 
     public SharedTerm(string election, ILeaderTerm term)
     {
@@ -117,6 +122,11 @@ internal sealed class SharedTerm : IActingPeriod
     public bool IsLost => _lost.IsCancellationRequested || Term.IsLost;
 
     public bool OthersMayAct => _isForfeited || Term.IsLost;
+
+    // Why work of this term has been told to stop, as ILeaderTerm.EndReason. Null if this process has resigned.
+    public string? EndReason => IsLost && !OthersMayAct
+        ? null
+        : _reason ?? Term.EndReason ?? (Term.IsLost ? "its term was lost" : "its term was not renewed in time");
 
     public bool IsSimulated => Term.IsSimulated;
 
@@ -176,8 +186,10 @@ internal sealed class SharedTerm : IActingPeriod
     public void Stop() => _lost.Cancel();
 
     // The time of the term is over, or a store has seen the token of another leader.
-    public void Lose()
+    // reason: null if the source knows it.
+    public void Lose(string? reason = null)
     {
+        _reason ??= reason;
         _isForfeited = true;
         Stop();
     }
