@@ -15,6 +15,13 @@ public sealed class LeaderElectionSettings
     public LeaderSource Source { get; set; }
 
     /// <summary>
+    /// Defaults to <see langword="null"/>: corosync's consensus timeout. How long an elected leader keeps its term
+    /// while it hears nothing from the cluster. Read <see cref="LeaderElectionOptions.LeaseDuration"/> before you lower
+    /// or remove it.
+    /// </summary>
+    public TimeSpan? LeaseDuration { get; set; }
+
+    /// <summary>
     /// Defaults to <see langword="null"/>: nothing is published. The text that this process publishes while it leads,
     /// for example its address. See <see cref="LeaderElectionOptions.Value"/>.
     /// </summary>
@@ -38,6 +45,7 @@ public sealed class LeaderElectionSettings
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()
     {
         Source = Source,
+        LeaseDuration = LeaseDuration,
         Value = Value,
         Connection = new CorosyncConnectionOptions
         {

@@ -12,9 +12,9 @@ public static class LeaderServiceCollectionExtensions
 {
     /// <summary>Adds an election as a singleton.</summary>
     /// <remarks>
-    /// Inject it as <see cref="ILeaderElection"/>. If a process takes part in several elections, that is the first one.
-    /// Inject the others by name: <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. When the host stops,
-    /// this process resigns.
+    /// Inject it as <see cref="ILeaderElection"/>. If a process takes part in several elections, inject each by name:
+    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. A service without a key gets the first election,
+    /// and the log warns of that. When the host stops, this process resigns.
     /// </remarks>
     /// <param name="services">The services.</param>
     /// <param name="name">The election's name. See <see cref="LeaderElection"/>.</param>
@@ -55,6 +55,7 @@ public static class LeaderServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         LeaderElection.CheckName(name);
+        MissingKeys.AddTo(services);
         services.TryAddSingleton<OptionsManager<LeaderElectionSettings>>();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<LeaderElectionSettings>, LeaderElectionSettingsValidator>());
@@ -63,8 +64,7 @@ public static class LeaderServiceCollectionExtensions
             services.AddKeyedSingleton(name, static (provider, key) => Create(provider, (string)key!));
             services.AddKeyedSingleton<ILeaderElection>(
                 name, static (provider, key) => provider.GetRequiredKeyedService<LeaderElection>(key));
-            services.TryAddSingleton<ILeaderElection>(
-                provider => provider.GetRequiredKeyedService<LeaderElection>(name));
+            services.TryAdd(new MissingKeys.FirstElection(name));
             services.AddSingleton<IHostedService>(provider => new LeaderElectionService(
                 provider.GetRequiredKeyedService<LeaderElection>(name),
                 provider.GetRequiredService<ILogger<LeaderElection>>(),
@@ -98,10 +98,20 @@ internal sealed class LeaderElectionService(
     public override bool HasNameOf(object owner) =>
         string.Equals((owner as ILeaderElection)?.Name, election.Name, StringComparison.Ordinal);
 
-    public override Task StartAsync(CancellationToken cancellationToken)
+    // A service that was registered before its election starts first, and what it causes must be logged too.
+    public override Task StartingAsync(CancellationToken cancellationToken)
     {
         election.Changed += OnChanged;
-        election.ErrorChanged += OnError;
+
+        // A logger can throw, for example if its disk is full.
+        election.ErrorChanged += error => UserCode.Run(OnError, error);
+        election.Idled += why => UserCode.Run(OnIdled, why);
+        election.Warned += advice => UserCode.Run(OnWarned, advice);
+        return base.StartingAsync(cancellationToken);
+    }
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
         election.Start();
         return Task.CompletedTask;
     }
@@ -122,6 +132,20 @@ internal sealed class LeaderElectionService(
         else
         {
             logger.Leads(leader.NodeName ?? leader.NodeId.ToString(), election.Name, leader.Value);
+        }
+    }
+
+    private void OnWarned(string advice) => logger.DoubtfulSetting(election.Name, advice);
+
+    private void OnIdled(IdleReason why)
+    {
+        if (why.HasLed)
+        {
+            logger.TermEnded(election.Name, why.Text);
+        }
+        else
+        {
+            logger.WaitsForTerm(election.Name, why.Text);
         }
     }
 

@@ -103,6 +103,7 @@ public static class QuorumServiceCollectionExtensions
     private static IServiceCollection Add(IServiceCollection services, string? key = null)
     {
         services.AddStartSettings();
+        MissingKeys.AddTo(services);
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<QuorumMonitorSettings>, QuorumMonitorSettingsValidator>());
         services.TryAddSingleton(TimeProvider.System);
@@ -132,6 +133,7 @@ public static class QuorumServiceCollectionExtensions
         ILogger logger = provider.GetRequiredService<ILogger<QuorumMonitor>>();
         QuorumMonitorSettings settings = provider.GetStartSettings(key);
         SettingsSection.WarnOfUnknownKeys<QuorumMonitorSettings>(provider, key, logger);
+        SettingsSection.WarnOfMergedMonitors(provider, key, settings, logger);
         return new QuorumMonitor(
             settings.ToOptions(error => logger.HandlerFailed(error)),
             RegisteredClock.Choose(provider, settings.Name, logger));

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Quorum.Managed.Hosting;
@@ -15,9 +16,10 @@ internal abstract class WatcherService(IServiceProvider services) : IHostedLifec
     public abstract bool HasNameOf(object owner);
 
     // The host calls this before it starts any service.
-    public Task StartingAsync(CancellationToken cancellationToken)
+    public virtual Task StartingAsync(CancellationToken cancellationToken)
     {
         ServiceHost.Attach(services);
+        services.GetRequiredService<MissingKeys>().WarnOnce();
         return Task.CompletedTask;
     }
 

@@ -52,6 +52,25 @@ public sealed class SettingsTests
         Assert.That(
             new QuorumMonitorSettings().ToOptions(null).Connection.Endpoint, Is.SameAs(QuorumEndpoint.Default));
 
+    [TestCase("15s", "Automatic", null)]
+    [TestCase("15", "Automatic", "no unit")]
+    [TestCase("0s", "Election", "ten minutes at most")]
+    [TestCase("11m", "Election", "ten minutes at most")]
+    [TestCase("15s", "Pacemaker", "Only an elected leader")]
+    public void Lease_duration_reaches_the_election_or_is_refused(string duration, string source, string? refusal)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddCommandLine(["Billing:LeaseDuration=" + duration, "Billing:Source=" + source]);
+        builder.Services.AddLeaderElection("billing", builder.Configuration.GetSection("Billing"));
+        using IHost host = builder.Build();
+        Assert.That(
+            () => host.Services.GetRequiredService<IOptionsMonitor<LeaderElectionSettings>>()
+                .Get("billing").ToOptions(null).LeaseDuration,
+            refusal is null
+                ? Is.EqualTo(TimeSpan.FromSeconds(15))
+                : Throws.InstanceOf<OptionsValidationException>().With.Message.Contains(refusal));
+    }
+
     [TestCase("Endpoint", "nowhere")]
     [TestCase("MaxStaleness", "00:00:00")]
     [TestCase("ProbeInterval", "00:01:00")]

@@ -1,0 +1,166 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Quorum.Managed.Hosting;
+
+// Warns of code that takes an election or a monitor without a key in a host that has several. Such code is not refused,
+// because it may mean the one that it gets.
+//
+// The container does not say for whom it resolves a service. So this class reads the constructors that the container
+// calls. Of a factory, an endpoint or a controller it learns only that somebody has asked.
+internal sealed class MissingKeys(IServiceCollection registered, IServiceProvider services)
+{
+    private readonly Lock _lock = new();
+    private readonly string[] _elections = KeysOf<LeaderElection>(registered);
+    private readonly string[] _monitors = KeysOf<QuorumMonitor>(registered);
+    private int _hasStarted;
+    private bool _isFirstTaken;
+    private Action? _warnIfTaken;
+
+    public static void AddTo(IServiceCollection registered) =>
+        registered.TryAddSingleton(provider => new MissingKeys(registered, provider));
+
+    // Call it when the hosted services have been created.
+    public void WarnOnce()
+    {
+        if (Interlocked.Exchange(ref _hasStarted, 1) != 0)
+        {
+            return;
+        }
+
+        // A program that registers ILeaderElection itself has made its choice.
+        if (_elections.Length > 1 && FindWithoutKey<ILeaderElection>() is FirstElection first)
+        {
+            WarnOfElections(first.Name, services.GetRequiredService<ILogger<LeaderElection>>());
+        }
+
+        if (_monitors.Length > 0 && services.GetService<QuorumMonitor>() is { } monitor)
+        {
+            WarnOfMonitors(monitor, services.GetRequiredService<ILogger<QuorumMonitor>>());
+        }
+    }
+
+    private static string[] KeysOf<T>(IServiceCollection registered) =>
+    [
+        .. registered.Where(static each => each.ServiceType == typeof(T))
+            .Select(static each => each.ServiceKey).OfType<string>().Distinct(StringComparer.Ordinal),
+    ];
+
+    private static FromKeyedServicesAttribute? KeyOf(ParameterInfo parameter) =>
+        parameter.GetCustomAttribute<FromKeyedServicesAttribute>();
+
+    private static string LinesFor(ParameterInfo parameter, string[] keys) => string.Join(
+        " or ", keys.Select(key => $"[FromKeyedServices(\"{key}\")] {parameter.ParameterType.Name} {parameter.Name}"));
+
+    private static string CallsFor<T>(string[] keys) =>
+        string.Join(" or ", keys.Select(static key => $"GetRequiredKeyedService<{typeof(T).Name}>(\"{key}\")"));
+
+    private LeaderElection TakeFirstElection(string name)
+    {
+        Action? warn;
+        lock (_lock)
+        {
+            _isFirstTaken = true;
+            warn = _warnIfTaken;
+        }
+
+        warn?.Invoke();
+        return services.GetRequiredKeyedService<LeaderElection>(name);
+    }
+
+    private void WarnOfElections(string first, ILogger logger)
+    {
+        ParameterInfo[] parameters = FindParameters<ILeaderElection>();
+        ParameterInfo[] withoutKey = Array.FindAll(parameters, static each => KeyOf(each) is null);
+        foreach (ParameterInfo parameter in withoutKey)
+        {
+            logger.ElectionWithoutKey(parameter.Member.DeclaringType!.Name, first, LinesFor(parameter, _elections));
+        }
+
+        // The container asks only once, so these constructors hide whoever else asks.
+        if (withoutKey.Length > 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (!_isFirstTaken)
+            {
+                _warnIfTaken = () => Warn("An endpoint, a controller or other code");
+                return;
+            }
+        }
+
+        string[] suspects = FindOtherUsers(services.GetRequiredKeyedService<LeaderElection>(first), parameters);
+        Warn(string.Join(" or ", suspects.DefaultIfEmpty("A factory").Append("other code")));
+
+        void Warn(string who) => logger.ElectionWithoutKey(
+            who, first, $"{CallsFor<ILeaderElection>(_elections)}, or [FromKeyedServices(\"NAME\")] on a parameter");
+    }
+
+    // The monitor of AddQuorumMonitor has no key, so it is normal to take it without one. A forgotten key shows in
+    // another monitor that no service takes.
+    private void WarnOfMonitors(QuorumMonitor monitor, ILogger logger)
+    {
+        ParameterInfo[] parameters = FindParameters<IQuorumMonitor>();
+        string[] unused = Array.FindAll(
+            _monitors,
+            key => !parameters.Any(each => Equals(KeyOf(each)?.Key, key))
+                && FindOtherUsers(services.GetRequiredKeyedService<QuorumMonitor>(key), []).Length == 0);
+        if (unused.Length == 0)
+        {
+            return;
+        }
+
+        foreach (ParameterInfo parameter in parameters.Where(static each => KeyOf(each) is null))
+        {
+            logger.MonitorWithoutKey(parameter.Member.DeclaringType!.Name, monitor.Name, LinesFor(parameter, unused));
+        }
+
+        foreach (string service in FindOtherUsers(monitor, parameters))
+        {
+            logger.MonitorWithoutKey(service, monitor.Name, CallsFor<IQuorumMonitor>(unused));
+        }
+    }
+
+    private ServiceDescriptor? FindWithoutKey<T>() =>
+        registered.LastOrDefault(static each => each.ServiceType == typeof(T) && !each.IsKeyedService);
+
+    // The parameters of this type in the constructors that the container calls. It prefers the longest constructor.
+    private ParameterInfo[] FindParameters<T>() =>
+    [
+        .. registered
+            .Select(static each => (each.IsKeyedService ? each.KeyedImplementationType : each.ImplementationType)
+                ?.GetConstructors().MaxBy(static constructor => constructor.GetParameters().Length))
+            .OfType<ConstructorInfo>()
+            .Where(static constructor => constructor.DeclaringType != typeof(QuorumMonitorService))
+            .Distinct()
+            .SelectMany(static constructor => constructor.GetParameters())
+            .Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T))),
+    ];
+
+    // The background services that have this monitor or election, but not through one of these parameters.
+    private string[] FindOtherUsers(object condition, ParameterInfo[] parameters) =>
+    [
+        .. services.GetServices<IHostedService>().OfType<IConditionalService>()
+            .Where(service => ReferenceEquals(service.Condition, condition)
+                && !parameters.Any(each => each.Member.DeclaringType == service.GetType()))
+            .Select(static service => service.Work.Name),
+    ];
+
+    // The registration of the election without a key.
+    public sealed class FirstElection : ServiceDescriptor
+    {
+        public FirstElection(string name)
+            : base(
+                typeof(ILeaderElection),
+                provider => provider.GetRequiredService<MissingKeys>().TakeFirstElection(name),
+                ServiceLifetime.Singleton) => Name = name;
+
+        public string Name { get; }
+    }
+}
