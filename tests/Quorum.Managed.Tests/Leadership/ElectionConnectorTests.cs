@@ -50,6 +50,23 @@ public sealed class ElectionConnectorTests
         Assert.That(reports, Is.EqualTo(new[] { Refused }));
     }
 
+    [Test]
+    public async Task Attempt_that_has_waited_behind_a_slow_refusal_still_pauses_after_it()
+    {
+        SuspendableTimeProvider time = new();
+        ElectionConnector connector = new(new CorosyncConnectionOptions(), time);
+        TaskCompletionSource<int> slow = new();
+        Task<int> first = connector.ConnectAsync(_ => slow.Task, default);
+        Task<int> second = connector.ConnectAsync(_ => Task.FromResult(1), default);
+
+        time.Jump(TimeSpan.FromMinutes(1));
+        slow.SetException(Refused);
+
+        Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(first));
+        await Wait.UntilAsync(() => second.IsCompleted || time.Armed == 1, "the pause");
+        Assert.That(second.IsCompleted, Is.False);
+    }
+
     // corosync writes a line into its log for each attempt. A monitor pauses for 2.5 s to 5 s between two.
     [Test]
     public async Task Refused_election_tries_no_more_often_than_a_monitor()

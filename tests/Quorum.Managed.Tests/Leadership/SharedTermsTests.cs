@@ -60,6 +60,73 @@ public sealed class SharedTermsTests
         Assert.That((leadership.Remaining, term.OthersMayAct), Is.EqualTo(((TimeSpan?)TimeSpan.Zero, false)));
     }
 
+    [Test]
+    public async Task Refusal_that_comes_while_the_last_work_is_ending_counts_for_the_next_term()
+    {
+        SharedTerm first = await EnterAsync(5);
+        first.Stop();
+        Task<SharedTerm> next = EnterAsync(10);
+        _terms.Refuse(first, highestSeen: 9);
+        first.Leave();
+        _ = await next;
+        Assert.That(_source.TokenAbove, Is.EqualTo(9));
+    }
+
+    [Test]
+    public async Task Whoever_is_woken_by_a_refusal_finds_its_reason_and_asks_for_a_higher_token()
+    {
+        SharedTerm first = await EnterAsync(5);
+        (bool OthersMayAct, string? Reason) seen = default;
+        using CancellationTokenRegistration woken = first.Lost.Register(() =>
+        {
+            seen = (first.OthersMayAct, first.EndReason);
+            first.Leave();
+            _ = EnterAsync(10);
+        });
+        _terms.Refuse(first, highestSeen: 9);
+        Assert.That((seen.OthersMayAct, _source.TokenAbove), Is.EqualTo((true, 9UL)));
+        Assert.That(seen.Reason, Does.Contain("refused"));
+    }
+
+    [Test]
+    public async Task Term_is_over_before_its_source_lets_go_and_the_next_one_waits_until_it_has()
+    {
+        SharedTerm first = await EnterAsync(5);
+        Candidacy? before = _source.Candidacy;
+        TaskCompletionSource left = new();
+        ((FakeTerm)first.Term).Leaving = left.Task;
+
+        first.Leave();
+        Task<SharedTerm> next = EnterAsync(10);
+
+        Assert.That((first.IsLost, first.Ended.IsCompleted), Is.EqualTo((true, false)));
+        Assert.That(_source.Candidacy, Is.SameAs(before));
+        left.SetResult();
+        _ = await next;
+    }
+
+    [Test]
+    public async Task Runs_that_have_waited_together_share_the_term()
+    {
+        Task<SharedTerm> one = _terms.EnterAsync(null, default);
+        Task<SharedTerm> other = _terms.EnterAsync(null, default);
+        _source.Give(1);
+        _source.Give(2);
+        Assert.That(await Wait.ForAsync(other), Is.SameAs(await one));
+    }
+
+    [Test]
+    public async Task Term_that_begins_while_the_election_is_closed_is_ended_too()
+    {
+        Task<SharedTerm> entering = _terms.EnterAsync(null, default);
+        Task closing = _terms.CloseAsync();
+        _source.Give(1);
+        SharedTerm term = await Wait.ForAsync(entering);
+        term.GiveUp();
+        await Wait.ForAsync(closing);
+        Assert.That(term.IsLost);
+    }
+
     private Task<SharedTerm> EnterAsync(ulong token)
     {
         _source.Give(token);

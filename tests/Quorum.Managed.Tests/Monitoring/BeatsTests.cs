@@ -82,6 +82,31 @@ public sealed class BeatsTests
         await Wait.ForAsync(woken);
     }
 
+    // A timer can be early, so the next beat is the same one again. Without a new timer the monitor would spin.
+    [Test]
+    public async Task A_monitor_that_waits_again_while_its_beat_rings_gets_a_new_timer()
+    {
+        Moment beat = _time.Now() + Interval;
+        bool hasTimer = false;
+        Task woken = AtBeatAsync(() =>
+        {
+            _ = _beats.WaitAsync(beat, Interval, Interval);
+            hasTimer = _time.IsArmed(Interval, Interval);
+        });
+        _time.Advance(Interval);
+        await Wait.ForAsync(woken);
+        Assert.That(hasTimer);
+    }
+
+    [Test]
+    public void A_monitor_that_has_just_ended_does_not_take_the_timer_from_another()
+    {
+        Moment beat = _time.Now() + Interval;
+        _ = _beats.WaitAsync(beat, Interval, Interval, CancellationToken.None);
+        _ = _beats.WaitAsync(beat, Interval, Interval, new CancellationToken(canceled: true));
+        Assert.That(_time.Armed, Is.EqualTo(1));
+    }
+
     // The kernel's timers do not count a suspension, so a timer that was set before one comes late.
     [Test]
     public void Monitors_with_different_intervals_share_no_timer()

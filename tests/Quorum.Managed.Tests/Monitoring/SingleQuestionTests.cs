@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
@@ -108,6 +109,28 @@ public sealed class SingleQuestionTests
         await Wait.UntilAsync(() => core.Facts.Answer is not null, "the answer");
         daemon.Say(true, Ring, All);
         Assert.That((await Wait.ForAsync(asking)).Facts.Newest?.Members, Is.EqualTo(All));
+    }
+
+    [Test]
+    public async Task Service_that_keeps_the_question_waiting_is_named([Values("cmap", "quorum")] string silent)
+    {
+        string prefix = Guid.NewGuid().ToString("N");
+        using Socket daemon = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        daemon.Bind(new UnixDomainSocketEndPoint(("\0" + prefix + silent).PadRight(108, '\0')));
+        daemon.Listen();
+        using CancellationTokenSource limit = new();
+        string? blamed = null;
+        Task asking = SingleQuestion.AskOnceAsync(
+            new() { Endpoint = QuorumEndpoint.Abstract(prefix + "quorum"), ConnectTimeout = Wait.Bound },
+            wantsMembers: true,
+            service => blamed = service,
+            limit.Token);
+
+        using Socket waiting = await Wait.ForAsync(daemon.AcceptAsync());
+        await limit.CancelAsync();
+
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
+        Assert.That(blamed, Is.EqualTo(silent));
     }
 
     // The clock moves only while the question waits for a timer.
