@@ -68,6 +68,10 @@ public sealed record QuorumSimulatorOptions
     /// <summary>
     /// The clock for the totem token, whose rounds cmap counts. Defaults to <see cref="TimeProvider.System"/>.
     /// </summary>
+    /// <remarks>
+    /// Stopping this clock does not end a lease, because a lease rests on group messages, which need no clock. To end a
+    /// lease, call <see cref="SimulatedCluster.Freeze"/>.
+    /// </remarks>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     // Runs the functions that create the simulator's sockets, for example in another network namespace. Defaults to

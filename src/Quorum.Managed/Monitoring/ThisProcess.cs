@@ -12,7 +12,9 @@ internal static class ThisProcess
     // Cancelled when this process begins to exit while a result of DelayExit is not disposed yet.
     public static CancellationToken Exiting => DelayedExit.Exiting.Token;
 
-    // If this process begins to exit, it waits until the result is disposed, for some seconds at most.
+    // If this process begins to exit, it waits until the result is disposed, for some seconds at most. That holds
+    // for a return from Main and for Environment.Exit. .NET raises no ProcessExit for an unhandled exception, or for a
+    // SIGTERM or SIGINT that the program does not handle.
     public static IDisposable DelayExit() => new DelayedExit();
 }
 
