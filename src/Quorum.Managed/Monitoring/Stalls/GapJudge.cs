@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorum.Managed;
 
 // Decides when a yes counts again after a gap: docs/design.md, "After a gap". After a stall, a daemon still says
@@ -21,30 +19,15 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     // The daemon is asked at least this often. Otherwise each pause between two questions would count as a gap.
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
-    // How long a daemon can give outdated answers if its timeouts are not known.
-    private static readonly TimeSpan UnknownTiming = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
-
     // If set, only this time counts, and the daemon's records do not.
     private readonly TimeSpan? _settleTime = options.Assurance == QuorumAssurance.Live
         ? options.RecoverySettleTime
         : options.RecoverySettleTime ?? TimeSpan.Zero;
 
+    private readonly StallHistory _stalls = new(time);
+    private readonly LearningTime _learningTime = new(time);
     private Moment? _answeredAt;
-
-    // The last answer before the first silence of this gap. Until an answer has counted, it is the attempt to connect.
-    private AnsweredRequest _before;
-    private bool _hasCounted;
     private TokenTiming? _timing;
-
-    // The longest time for which this daemon can give outdated answers. A reload of corosync.conf changes the timeouts,
-    // but not on all nodes at the same moment. So a shorter time counts only after it has been reported for a while.
-    private TimeSpan _learningTime = TimeSpan.Zero;
-    private Moment? _shorterSince;
-
-    // The daemon's record as this connection last read it; null before the first reading.
-    private StallRecord? _record;
 
     // Since when the record has been missing or unreadable; null while it can be read.
     private Moment? _unrecordedSince;
@@ -105,35 +88,24 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         }
     }
 
-    private TimeSpan LearningTime => _learningTime == TimeSpan.Zero ? UnknownTiming : _learningTime;
-
     public void TimingRead(TokenTiming? timing)
     {
         _timing = timing;
-        if (timing is not { } read)
+        if (timing is { } read)
         {
-            return;
-        }
-
-        TimeSpan next = read.Token + read.Consensus + Margin;
-        _shorterSince = next < _learningTime ? _shorterSince ?? time.Now() : null;
-        if (_shorterSince is not { } since || time.Now() - since > 2 * _learningTime)
-        {
-            _learningTime = next;
-            _shorterSince = null;
+            _learningTime.TimingRead(read);
         }
     }
 
     // There is a new connection: the daemon may have been stalled until now.
     public void Connected(AnsweredRequest attempt)
     {
-        _record = null;
+        _stalls.Connected(attempt);
         _ring = new RingForming();
 
         // A stall is read from the record again. No record shows a suspension, and this may be the same daemon.
         _stallEndedBy = _wasSuspended ? _stallEndedBy : null;
-        _isMissing = _hasCounted = false;
-        _before = attempt;
+        _isMissing = false;
         if (_settleTime is null)
         {
             Begin();
@@ -146,7 +118,11 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         if (_settleTime != TimeSpan.Zero)
         {
             // An answer within a gap was never proved, so a stall that ended before it has not been judged.
-            _before = IsPending ? _before : before;
+            if (!IsPending)
+            {
+                _stalls.GapBegan(before);
+            }
+
             Begin();
         }
     }
@@ -197,7 +173,10 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         if (read.Record is { } record)
         {
             _unrecordedSince = null;
-            Weigh(record);
+            if (_stalls.Add(record, _learningTime.Longest) is { } stall)
+            {
+                Suspect(stall.EndedBy, stall.IsUndated, record.ToString());
+            }
         }
         else
         {
@@ -216,8 +195,8 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         NoteCounters(counters);
         bool knows = _stallEndedBy is not { } woke
             || (hasToken && reportedAfter > woke - RecordingTime)
-            || (hasToken && !_ring.IsForming && (_isUndated || now >= woke + LearningTime));
-        bool isRecorded = _unrecordedSince is not { } since || now >= since + LearningTime;
+            || (hasToken && !_ring.IsForming && (_isUndated || now >= woke + _learningTime.Longest));
+        bool isRecorded = _unrecordedSince is not { } since || now >= since + _learningTime.Longest;
         QuorumBasis basis = read.Record is not null ? QuorumBasis.NoStall
             : options.AsksOnce ? QuorumBasis.None
             : _timing is not null ? QuorumBasis.Timing
@@ -236,35 +215,6 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         if (counters is { } read)
         {
             _ring.Add(read);
-        }
-    }
-
-    private void Weigh(StallRecord record)
-    {
-        bool isKnown = record == _record;
-        _record = record;
-
-        // An operator may have cleared the record. That does not count as a stall.
-        if (isKnown || record.End is not { } end)
-        {
-            return;
-        }
-
-        // The wall clock may have been set since the gap began. So the end of the stall is converted twice: by the wall
-        // clock as it is now, and as it was before the gap. The later result is the safe one. If a result lies in the
-        // future, the clock was set back.
-        Moment now = time.Now();
-        Moment byNow = now - (time.GetUtcNow() - end);
-        Moment byThen = _before.SentAt + (end - _before.SentAtUtc);
-        Moment? woke = byNow > now ? null : byNow;
-        woke = byThen > now ? woke : Moment.Later(woke, byThen);
-
-        // A stall that ended before the last timely answer was too short to matter, or has been judged already. A
-        // later one counts however old it is, because the daemon can still be forming its next ring. A new connection
-        // has no such answer, and goes by the stall's age.
-        if (woke is null || (_hasCounted ? woke >= _before.SentAt : now - woke.Value < LearningTime))
-        {
-            Suspect(woke ?? now, isUndated: woke is null, record.ToString());
         }
     }
 
@@ -292,23 +242,8 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         {
             IsPending = _wasSlow = _wasSuspended = false;
             _stallEndedBy = null;
-            _hasCounted = true;
+            _stalls.GapEnded();
             Basis = basis;
         }
     }
 }
-
-// The newest stall that the daemon has recorded; End is null if it has recorded none.
-internal readonly record struct StallRecord(DateTimeOffset? End, TimeSpan Length)
-{
-    // For a person.
-    public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture,
-        $"corosync stalled for {Length.TotalSeconds:F1} s until {End?.UtcDateTime:HH:mm:ss} UTC. "
-        + $"The other nodes may have carried on without this one.");
-}
-
-// One attempt to read the daemon's record of stalls. Record is null in two cases that must not be confused. IsMissing:
-// this daemon keeps no record, or does not let this process read it. Otherwise the daemon did not answer in time, and a
-// daemon that is stalled does exactly that. AskedAt: when the question was sent that the daemon answered before.
-internal readonly record struct StallReading(StallRecord? Record, bool IsMissing, Moment AskedAt);

@@ -1,0 +1,18 @@
+using System.Globalization;
+
+namespace Quorum.Managed;
+
+// The newest stall that the daemon has recorded; End is null if it has recorded none.
+internal readonly record struct StallRecord(DateTimeOffset? End, TimeSpan Length)
+{
+    // For a person.
+    public override string ToString() => string.Create(
+        CultureInfo.InvariantCulture,
+        $"corosync stalled for {Length.TotalSeconds:F1} s until {End?.UtcDateTime:HH:mm:ss} UTC. "
+        + $"The other nodes may have carried on without this one.");
+}
+
+// One attempt to read the daemon's record of stalls. Record is null in two cases that must not be confused. IsMissing:
+// this daemon keeps no record, or does not let this process read it. Otherwise the daemon did not answer in time, and a
+// daemon that is stalled does exactly that. AskedAt: when the question was sent that the daemon answered before.
+internal readonly record struct StallReading(StallRecord? Record, bool IsMissing, Moment AskedAt);
