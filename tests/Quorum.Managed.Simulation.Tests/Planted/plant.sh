@@ -11,7 +11,15 @@ src=$(cd "$here/../../../src" && pwd)
 target=$1
 declare -A texts paths
 
-for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs; do
+# The parts of quorum exec that decide when a command runs. Exec/ has stand-ins for the others.
+exec_files=(
+    "$src"/Quorum.Managed.Cli/Exec/{Exec{Machine,Options,Outcome,Signals},{,Leader,Quorum}Permission}.cs
+    "$src"/Quorum.Managed.Cli/Exec/{RestartPause,StopPlan,Guarding/{GuardMessage,Leftover}}.cs
+    "$src"/Quorum.Managed.Cli/Status/WaitingNotice.cs
+    "$src"/Quorum.Managed.Programs/{ExitCodes,SignalNumber,StateReason}.cs
+)
+
+for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs "${exec_files[@]}"; do
     case $file in
         */obj/* | */bin/* | */DrawnChange.cs) continue ;;
         # These talk to the kernel. Scheduling/ and Model/ have types in their place.
@@ -23,22 +31,6 @@ for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs; do
     IFS= read -rd '' "texts[$name]" <"$file" || true
     paths[${name##*/}]=$name
 done
-
-# The parts of quorum exec that decide when a command runs. Exec/ has stand-ins for the others.
-taken='ExecMachine|Permission|QuorumPermission|LeaderPermission|StopPlan|RestartPause|ExecOutcome|ExecOptions|KillMode'
-taken+='|ExecSignals|SignalEffect|GuardMessage|GuardWord|Reach|EndCause|RunTime|Leftover|WaitingNotice|WaitingReason'
-taken+='|SignalNumber|ExitCodes|StateReason|FailureCodes|QuorumStateNames'
-declaration="^internal .*(class|struct|enum|record) ($taken)([^A-Za-z]|$)"
-while IFS= read -r file; do
-    name=${file#"$src"/}
-    # Other lines become empty, so that line numbers stay.
-    texts[$name]=$(awk -v declaration="$declaration" '
-        $0 ~ declaration { inside = 1; body = 0 }
-        { print (inside || (/^(using|namespace) / && !/CommandLine/) ? $0 : "") }
-        /^\{/ { body = 1 }
-        /^\}/ || (!body && /;$/) { inside = 0 }' "$file")
-    paths[${name##*/}]=$name
-done < <(grep -rlE "$declaration" --include='*.cs' --exclude-dir=obj "$src"/Quorum.Managed.{Cli,Programs})
 
 all='' applied='' missing='' missed='' fault='' name='' old=''
 while IFS= read -r line; do
