@@ -95,16 +95,63 @@ public sealed class MonitorCoreTests
             () => core.WatchAsync(new(canceled: true)).FirstAsync().AsTask());
     }
 
+    [Test]
+    public void Age_above_MaxStaleness_is_not_shown_before_the_loss([Range(1, 3)] int reading)
+    {
+        JumpingClock time = new();
+        using MonitorCore core = Quorate(static _ => { }, time);
+        QuoratePeriod period = core.Period!;
+        time.JumpAt(reading);
+
+        Assert.That(core.ConfirmationAge == TimeSpan.Zero || AreCancelled(period));
+    }
+
+    [Test]
+    public async Task Change_while_a_watcher_is_busy_is_not_missed()
+    {
+        using MonitorCore core = Quorate(static _ => { });
+        IAsyncEnumerator<QuorumSnapshot> watch = core.WatchAsync(default).GetAsyncEnumerator();
+        _ = await watch.MoveNextAsync();
+
+        core.Suspect();
+
+        _ = await Wait.ForAsync(watch.MoveNextAsync().AsTask());
+        Assert.That(watch.Current.IsQuorate, Is.False);
+    }
+
+    [Test]
+    public void Listener_of_metrics_holds_up_neither_the_loss_nor_other_threads()
+    {
+        using MonitorCore core = Quorate(static _ => { });
+        QuoratePeriod period = core.Period!;
+        (bool IsLost, bool OthersRun) seen = default;
+        using MeterListener listener = new();
+        listener.InstrumentPublished = static (instrument, self) => self.EnableMeasurementEvents(instrument);
+        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) =>
+        {
+            if (instrument.Name == "quorum.monitor.transitions" && Equals(tags[0].Value, _identity.Name))
+            {
+                seen = (period.IsLost, OwnThread.Run(() => core.Expire()).Wait(Wait.Bound));
+            }
+        });
+        listener.Start();
+
+        core.Suspect();
+
+        Assert.That(seen, Is.EqualTo((true, true)));
+    }
+
     private static bool AreCancelled(QuoratePeriod period) =>
         period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested;
 
-    private MonitorCore Quorate(Action<QuorumSnapshot> changed)
+    private MonitorCore Quorate(Action<QuorumSnapshot> changed, TimeProvider? time = null)
     {
-        MonitorCore core = new(new() { Assurance = QuorumAssurance.None, Identity = _identity }, _time, changed);
+        time ??= _time;
+        MonitorCore core = new(new() { Assurance = QuorumAssurance.None, Identity = _identity }, time, changed);
         core.Started();
-        core.Connected(_time.Now(), null);
-        core.Notified(new QuorumChanged(true, Ring, LeaseScene.All), _time.Now());
-        _ = core.Answered(true, _time.Now(), core.Facts.Notifications, null, null);
+        core.Connected(time.Now(), null);
+        core.Notified(new QuorumChanged(true, Ring, LeaseScene.All), time.Now());
+        _ = core.Answered(true, time.Now(), core.Facts.Notifications, null, null);
         return core;
     }
 }
