@@ -377,6 +377,45 @@ public sealed class GapJudgeTests
         Assert.That(judge.IsPending, Is.False);
     }
 
+    // Each reading has a digit for the tokens, the gathers, the commits and the rings.
+    [TestCase("7444 7444 7544 0000 1000")]
+    [TestCase("7444 7444 0000 1000")]
+    [TestCase("7444 7444 7540 0000 1000")]
+    [TestCase("7444 7444 7000 0000 1000")]
+    [TestCase("7444 2000 2000 0000 1000")]
+    public void Cleared_statistics_hide_no_ring_that_is_being_formed_and_cost_only_time(string readings)
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+        _time.Advance(TimeSpan.FromSeconds(8));
+
+        Array.ForEach(readings.Split(' '), Read);
+        Assert.That(judge.IsPending);
+
+        _time.Advance(TimeSpan.FromSeconds(8));
+        Read("9000");
+        Assert.That(judge.IsPending, Is.False);
+
+        void Read(string digits)
+        {
+            ulong[] counts = [.. digits.Select(static digit => (ulong)(digit - '0'))];
+            TokenState counters = new(counts[0], counts[1], counts[2], counts[3]);
+            judge.Answered(true, null, new StallReading(default(StallRecord), false, _time.Now()), counters);
+        }
+    }
+
+    [Test]
+    public void Record_that_is_cleared_after_it_was_read_ends_no_doubt()
+    {
+        GapJudge judge = Connect(new());
+        AnswerWithStall(judge, _time.GetUtcNow());
+
+        Answer(judge);
+        Answer(judge);
+
+        Assert.That(judge.Doubt, Does.Contain("stalled"));
+    }
+
     private void AnswerWithStall(GapJudge judge, DateTimeOffset end) => judge.Answered(
         true, null, new StallReading(new StallRecord(end, TimeSpan.FromSeconds(9)), false, _time.Now()), null);
 

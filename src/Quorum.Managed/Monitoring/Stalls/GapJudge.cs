@@ -48,6 +48,10 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     private TokenState? _counters;
     private RingForming _ring = new();
 
+    // Clearing the statistics can hide that a ring is being formed. By this time the daemon has finished that ring or
+    // has begun again, and the counters show either.
+    private Moment? _hiddenUntil;
+
     // Whether there was a gap after which no answer counts yet.
     public bool IsPending { get; private set; }
 
@@ -192,10 +196,11 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         // ring that was reported after the stall proves nothing either, because it may have been formed before the
         // stall. While a ring is being formed, its tokens and their copies are counted too.
         bool hasToken = _isMissing || HasTokenCome(_counters, counters);
-        NoteCounters(counters);
+        NoteCounters(counters, now);
+        bool mayBeForming = _ring.IsForming || now < _hiddenUntil;
         bool knows = _stallEndedBy is not { } woke
             || (hasToken && reportedAfter > woke - RecordingTime)
-            || (hasToken && !_ring.IsForming && (_isUndated || now >= woke + _learningTime.Longest));
+            || (hasToken && !mayBeForming && (_isUndated || now >= woke + _learningTime.Longest));
         bool isRecorded = _unrecordedSince is not { } since || now >= since + _learningTime.Longest;
         QuorumBasis basis = read.Record is not null ? QuorumBasis.NoStall
             : options.AsksOnce ? QuorumBasis.None
@@ -209,12 +214,13 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     private static bool HasTokenCome(TokenState? earlier, TokenState? later) =>
         earlier is { } before && later is { } after && after.IsSameRing(before) && after.Received > before.Received;
 
-    private void NoteCounters(TokenState? counters)
+    private void NoteCounters(TokenState? counters, Moment now)
     {
         _counters = counters;
         if (counters is { } read)
         {
             _ring.Add(read);
+            _hiddenUntil = _ring.WasCleared ? now + _learningTime.Longest : _hiddenUntil;
         }
     }
 

@@ -4,6 +4,7 @@ namespace Quorum.Managed;
 internal sealed class RingForming
 {
     private TokenState? _ring;
+    private TokenState _last;
 
     // The reading that showed the present ring may be inconsistent: its numbers are read one after the other, and the
     // ring may have been formed between two of them.
@@ -12,9 +13,16 @@ internal sealed class RingForming
     // This node has left the present ring, and has not finished another one.
     public bool IsForming { get; private set; }
 
+    // The last reading shows that an operator has cleared the statistics. Earlier readings say nothing any more.
+    public bool WasCleared { get; private set; }
+
     public void Add(TokenState counters)
     {
-        if (_ring is not { } ring || counters.OperationalEntered != ring.OperationalEntered)
+        WasCleared = counters.Received < _last.Received
+            || counters.GatherEntered < _last.GatherEntered
+            || counters.OperationalEntered < _last.OperationalEntered;
+        _last = counters;
+        if (WasCleared || _ring is not { } ring || counters.OperationalEntered != ring.OperationalEntered)
         {
             _ring = counters;
             _isTorn = true;
