@@ -67,7 +67,7 @@ public sealed class MonitorCoreTests
     }
 
     [Test]
-    public async Task Listener_of_metrics_does_not_run_on_the_thread_of_the_expiry()
+    public async Task Listener_of_metrics_does_not_run_on_the_thread_that_finds_a_yes_too_old([Values] bool isReader)
     {
         using MonitorCore core = Quorate(static _ => { });
         TaskCompletionSource<bool> counted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,7 +83,7 @@ public sealed class MonitorCoreTests
         listener.Start();
 
         _time.Jump(TimeSpan.FromMinutes(1));
-        await OwnThread.Run(() => core.Expire(countElsewhere: true));
+        await OwnThread.Run(isReader ? new Action(() => _ = core.Current) : () => core.Expire(countElsewhere: true));
         Assert.That(await Wait.ForAsync(counted.Task));
     }
 
