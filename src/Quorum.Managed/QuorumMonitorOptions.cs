@@ -3,6 +3,8 @@ namespace Quorum.Managed;
 /// <summary>How a <see cref="QuorumMonitor"/> works. Immutable; checked when a monitor is created.</summary>
 public sealed record QuorumMonitorOptions
 {
+    internal static readonly TimeSpan DefaultMaxStaleness = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// Defaults to <c>default</c>. The name of this monitor in metrics and traces, as attribute
     /// <c>quorum.monitor.name</c>. If several monitors with one name are running, <c>quorum.monitor.instance</c>
@@ -38,7 +40,7 @@ public sealed record QuorumMonitorOptions
     /// two nodes. See docs/monitor.md, "Quorum device".
     /// </para>
     /// </remarks>
-    public TimeSpan MaxStaleness { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan MaxStaleness { get; init; } = DefaultMaxStaleness;
 
     /// <summary>
     /// Defaults to <see langword="null"/>: a quarter of <see cref="MaxStaleness"/>. At least 1 ms, and below
@@ -192,7 +194,7 @@ public enum QuorumAssurance
     /// A "quorate" that expires at <see cref="QuorumSnapshot.LeaseEnd"/> and holds until then, even if this node is cut
     /// off now. The leases of two nodes overlap only while each has the other among its members. The price: when
     /// another node dies, this node says Unknown for some seconds, until it is known which of them was cut off. The
-    /// process also sends two short messages through the cluster about once a second.
+    /// process also sends two short messages through the cluster, every 1.3 s on three nodes at default timing.
     /// </summary>
     Leased = 2,
 }

@@ -12,6 +12,9 @@ internal readonly record struct Moment(long Ticks)
     // The later of the two moments. If the first is null, the second.
     public static Moment Later(Moment? one, Moment other) => one is { } known && known > other ? known : other;
 
+    // The earlier of the two moments. If the first is null, the second.
+    public static Moment Earlier(Moment? one, Moment other) => one is { } known && known < other ? known : other;
+
     public static TimeSpan operator -(Moment later, Moment earlier) => new(later.Ticks - earlier.Ticks);
 
     public static Moment operator +(Moment moment, TimeSpan time) => new(moment.Ticks + time.Ticks);

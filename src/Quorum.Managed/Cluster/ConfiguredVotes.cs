@@ -22,7 +22,13 @@ internal sealed record ConfiguredVotes(
 
     public ulong MostVotes => Math.Max(Sum, Expected ?? 0);
 
+    public int VotingNodes { get; } = Nodes.Values.Count(static votes => votes > 0);
+
     private ulong Sum { get; } = Nodes.Values.Aggregate(DeviceVotes, static (sum, votes) => sum + votes);
+
+    // The votes of which exclusive members have the majority. From three nodes on, the nodes' own votes are enough. Two
+    // nodes leave the decision to their device, so its votes count there, though never for the members.
+    private ulong Total => VotingNodes > 2 ? Sum - DeviceVotes : Sum;
 
     // Null without a node list: nothing is known of the other nodes then.
     public static async ValueTask<ConfiguredVotes?> ReadAsync(
@@ -78,12 +84,15 @@ internal sealed record ConfiguredVotes(
     {
         ulong votes = VotesOf(members);
         return IsCountable
-            && (votes > Sum - votes
-                || (votes == Sum - votes && !HasDevice && TieBreaker is { } node && members.Contains(node)));
+            && (votes > Total - votes
+                || (votes == Total - votes && !HasDevice && TieBreaker is { } node && members.Contains(node)));
     }
 
     // Whether no node is missing. A node without a vote counts too, because it can have a lease.
     public bool AreAll(NodeList members) => Nodes.Keys.All(members.Contains);
+
+    // The members whose ids the node list does not have.
+    public NodeList Unlisted(NodeList members) => [.. members.Where(member => !Nodes.ContainsKey(member))];
 
     // Why these members are not exclusive, for a person who decides what to do.
     public string Explain(NodeList members)
@@ -93,8 +102,14 @@ internal sealed record ConfiguredVotes(
             return TooMany(MostVotes);
         }
 
-        string share = $"These members have {VotesOf(members)} of the {Sum} votes that corosync.conf gives, which is no "
-            + "majority: another side of the cluster can be quorate too";
+        if (Unlisted(members) is { Count: > 0 } unlisted)
+        {
+            return $"The ids {unlisted} of these members are not in the node list of corosync.conf, so their votes do "
+                + "not count. A reload does not change a node's id: undo the change, or plan a restart of corosync.";
+        }
+
+        string share = $"These members have {VotesOf(members)} of the {Total} votes that corosync.conf gives, which is "
+            + "no majority: another side of the cluster can be quorate too";
         return Nodes.Count == 2
             ? share + ". With two nodes only fencing or a quorum device decides which of them may act."
             : share + ". Their quorum comes from an option of votequorum, from a quorum device or from an operator.";

@@ -83,19 +83,28 @@ public sealed class LeaseReadingTests
     }
 
     [Test]
-    public void Daemon_is_asked_six_times_as_often_while_a_proof_is_late()
+    public void Daemon_is_asked_often_only_while_that_can_shorten_the_next_wait([Values] bool hasLeft)
     {
         _lease.ConfigurationRead(Whole);
-        TimeSpan interval = _lease.MessageInterval.GetValueOrDefault();
+        _lease.CountersRead(new TokenReading(new(1, 1, 1, 1), false, _time.Now()), isCurrent: true);
         _lease.ProofRead(new ProofResult(new RingProof(Ring, _time.Now()), null));
-        _time.Advance(interval * 1.2);
-        Assert.That(_lease.ProbeInterval, Is.EqualTo(interval / 2));
+        TimeSpan usual = _lease.ProbeInterval.GetValueOrDefault();
+        _time.Advance(TimeSpan.FromSeconds(1.5));
+        Assert.That(_lease.ProbeInterval, Is.EqualTo(usual));
 
-        _time.Advance(interval * 0.1);
-        Assert.That(_lease.ProbeInterval, Is.EqualTo(interval / 12));
+        _time.Advance(TimeSpan.FromSeconds(0.5));
+        Assert.That(_lease.ProbeInterval, Is.LessThan(usual / 5));
 
-        // Without its group, no proof can come.
-        _lease.ProofRead(new ProofResult(null, new IOException("broken")));
-        Assert.That(_lease.ProbeInterval, Is.EqualTo(interval / 2));
+        if (hasLeft)
+        {
+            _lease.CountersRead(new TokenReading(new(1, 2, 1, 1), false, _time.Now()), isCurrent: true);
+        }
+        else
+        {
+            // Without its group, no proof can come.
+            _lease.ProofRead(new ProofResult(null, new IOException("broken")));
+        }
+
+        Assert.That(_lease.ProbeInterval, Is.EqualTo(usual));
     }
 }

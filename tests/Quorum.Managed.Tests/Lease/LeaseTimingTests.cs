@@ -82,14 +82,39 @@ public sealed class LeaseTimingTests
     }
 
     [Test]
-    public void Time_outs_that_shrink_end_a_lease_that_was_given_earlier()
+    public void Timeouts_that_shrink_shorten_the_lease_within_a_second_although_no_message_comes_back()
     {
-        LeaseScene scene = LeaseScene.Quorately();
-        scene.Pass(5000);
-        scene.Timing = LeaseScene.TimingOf(3000, 3600, 714);
-        int end = scene.End;
-        scene.Evaluator.ConfigurationRead(new DaemonConfiguration(scene.Timing, scene.Votes));
-        Assert.That(scene.End, Is.EqualTo(end - 780));
+        LeaseScene scene = new() { Timing = LeaseScene.TimingOf(15_650, 18_780, 3726) };
+        scene.Connect();
+        scene.PassUntil(snapshot => snapshot.IsQuorate);
+        scene.Pass(2000);
+        int reloaded = scene.Elapsed;
+        scene.Timing = LeaseScene.TimingOf(LeaseScene.Token, LeaseScene.Consensus, LeaseScene.Retransmit);
+        scene.Pass(1000, hasToken: false);
+        Assert.That(scene.End, Is.LessThanOrEqualTo(reloaded + LeaseScene.Lease));
+    }
+
+    // A fourth node is added or removed, and the token timeout is raised or lowered tenfold.
+    [TestCase(3650, 4300)]
+    [TestCase(4300, 3650)]
+    [TestCase(3650, 30_650)]
+    [TestCase(30_650, 3650)]
+    public void Grace_that_fits_before_and_after_a_reload_fits_during_it(int before, int after)
+    {
+        const int Grace = 1900;
+        LeaseScene scene = new() { Timing = TimingOf(before) };
+        scene.Connect();
+        scene.PassUntil(snapshot => snapshot.IsQuorate);
+        scene.Pass(2000);
+        scene.Timing = TimingOf(after);
+        for (int i = 0; i < 800; i++)
+        {
+            scene.Pass(100);
+            Assert.That(scene.Evaluator.Facts.LeastLeaseLeft?.TotalMilliseconds, Is.GreaterThan(Grace));
+            Assert.That(scene.End - scene.Elapsed, Is.GreaterThan(Grace));
+        }
+
+        static TokenTiming TimingOf(int token) => LeaseScene.TimingOf(token, token * 6 / 5, (int)(token / 4.2));
     }
 
     [Test]

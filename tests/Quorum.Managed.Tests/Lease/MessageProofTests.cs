@@ -69,12 +69,17 @@ public sealed class MessageProofTests
     }
 
     [Test]
-    public void Message_of_a_pair_that_was_given_up_proves_nothing_for_the_next()
+    public void Late_pair_proves_its_own_start_although_the_next_has_begun()
     {
-        byte[] late = Send(isSecond: true);
-        byte[] first = _proof.BeginPair(new Moment(900));
-        Assert.That(Deliver(late), Is.EqualTo(ProofStep.None));
-        Assert.That(Deliver(first), Is.EqualTo(ProofStep.SendSecond));
+        byte[] late = _proof.BeginPair(new Moment(100));
+        byte[] next = _proof.BeginPair(new Moment(900));
+        _ = Deliver(late);
+        late = _proof.ContinuePair();
+        Assert.That(Deliver(next), Is.EqualTo(ProofStep.SendSecond));
+        next = _proof.ContinuePair();
+
+        Assert.That((Deliver(late), _proof.Newest?.Start), Is.EqualTo((ProofStep.Proved, new Moment(100))));
+        Assert.That((Deliver(next), _proof.Newest?.Start), Is.EqualTo((ProofStep.Proved, new Moment(900))));
     }
 
     [Test]

@@ -184,7 +184,7 @@ public sealed class NodeLeaseTests
     [Test]
     public void A_cluster_that_is_whole_waits_three_seconds_for_the_first_yes()
     {
-        LeaseScene scene = new() { Votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1)), HasAge = true };
+        LeaseScene scene = new() { Votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1)) };
         scene.Connect();
         Assert.That(scene.PassUntil(snapshot => snapshot.IsQuorate), Is.EqualTo(3000));
     }
@@ -247,6 +247,34 @@ public sealed class NodeLeaseTests
         scene.Evaluator.Notified(new QuorumChanged(true, scene.Ring, LeaseScene.All), scene.Time.Now());
         scene.Evaluator.Answered(true, scene.Time.Now(), scene.Evaluator.Notifications);
         Assert.That(scene.Now.IsQuorate, Is.False);
+    }
+
+    [TestCase(2, QuorumUnknownReason.None)]
+    [TestCase(1, QuorumUnknownReason.AwaitingDevice)]
+    public void Majority_of_the_nodes_keeps_its_lease_while_the_device_decides(int staying, QuorumUnknownReason reason)
+    {
+        LeaseScene scene = new() { Votes = new(LeaseScene.VotesOf((1, 1), (2, 1), (3, 1)).Nodes, true, 2, null, false) };
+        scene.Connect();
+        scene.PassUntil(snapshot => snapshot.IsQuorate);
+        RingId next = scene.Ring with { Sequence = scene.Ring.Sequence + 4 };
+        NodeListChanged change = new(next, [.. LeaseScene.All.Take(staying)], default, [.. LeaseScene.All.Skip(staying)]);
+        scene.Evaluator.Notified(change, scene.Time.Now());
+        Assert.That(scene.Now.UnknownReason, Is.EqualTo(reason));
+    }
+
+    // A candidate of the ring before may still begin during the wait.
+    [Test]
+    public void Proof_extends_an_elections_lease_only_after_the_wait_but_however_late_it_is()
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        Moment? before = scene.Evaluator.Facts.Lease?.ProvedAt;
+        scene.Tell(LeaseScene.Nodes(1, 2), left: LeaseScene.Nodes(3));
+        scene.Prove(scene.Ring);
+        Moment sent = scene.Time.Now();
+        Assert.That(scene.Evaluator.Facts.Lease?.ProvedAt, Is.EqualTo(before).And.Not.EqualTo(sent));
+
+        scene.Pass(10_000, hasToken: false);
+        Assert.That(scene.Evaluator.Facts.Lease?.ProvedAt, Is.EqualTo(sent));
     }
 
     // Ring 9 has just been proved.

@@ -28,7 +28,7 @@ public sealed class PairScheduleTests
         _time.Advance(TimeSpan.FromSeconds(began));
         Send();
         _time.Advance(TimeSpan.FromSeconds(0.125));
-        _schedule.PairCameBack();
+        _schedule.MessageCameBack();
         Assert.That(Pause, Is.EqualTo(0.875 - began));
     }
 
@@ -37,7 +37,7 @@ public sealed class PairScheduleTests
     {
         Send();
         _time.Advance(Interval * 1.5);
-        _schedule.PairCameBack();
+        _schedule.MessageCameBack();
         Assert.That(Pause, Is.Negative);
     }
 
@@ -46,7 +46,7 @@ public sealed class PairScheduleTests
     {
         double[] pauses = [.. Enumerable.Range(0, 8).Select(_ => Send())];
         Assert.That(pauses, Is.EqualTo((double[])[1, 2, 4, 8, 16, 32, 64, 64]));
-        _schedule.PairCameBack();
+        _schedule.MessageCameBack();
         Assert.That(Send(), Is.EqualTo(1));
     }
 

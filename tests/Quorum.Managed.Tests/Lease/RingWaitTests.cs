@@ -9,7 +9,6 @@ public sealed class RingWaitTests
     private static readonly NodeList Three = LeaseScene.Nodes(1, 2, 3);
     private static readonly NodeList Fourth = LeaseScene.Nodes(4);
     private static readonly ConfiguredVotes Votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1), (4, 1), (5, 1));
-    private static readonly TokenTiming Timing = LeaseScene.TimingOf(1000, 10_000, 250);
     private static readonly TokenState First = new(100, 9, 8, 7);
     private static readonly TokenState Gathering = First with { GatherEntered = 10 };
     private static readonly TokenState Next = new(110, 10, 9, 8);
@@ -22,11 +21,11 @@ public sealed class RingWaitTests
     [Test]
     public void Reading_that_began_before_the_newest_notification_says_nothing_of_its_ring()
     {
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        _wait.CountersRead(First, At(0), isCurrent: true);
         Report(9, Four, at: 0);
-        _wait.CountersRead(First, At(0), isCurrent: false, Timing);
+        _wait.CountersRead(First, At(0), isCurrent: false);
         Assert.That(_wait.WantsCounters);
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        _wait.CountersRead(First, At(0), isCurrent: true);
         Assert.That(_wait.WantsCounters, Is.False);
     }
 
@@ -60,44 +59,34 @@ public sealed class RingWaitTests
         Assert.That(new[] { End(10), End(20), End(5) }, Is.EqualTo(new[] { At(11), At(11), At(6) }));
     }
 
-    // The node has left its ring by 30. The token's age can show that the ring was broken earlier.
-    [TestCase(0, 40)]
-    [TestCase(1300, 39.7)]
-    [TestCase(5000, 36)]
-    public void Wait_counts_from_the_exit_or_a_second_after_the_last_token(int age, double end)
+    // The node has left its ring by 30. Cleared statistics count one new ring, however many there were.
+    [TestCase(13UL, 30)]
+    [TestCase(14UL, 30, Description = "a daemon that starts adds 1 to its number")]
+    [TestCase(17UL, 35)]
+    public void Wait_counts_from_the_exit_only_if_no_ring_can_lie_between(ulong next, int from)
     {
         Report(9, Four, at: 0);
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        _wait.CountersRead(First, At(0), isCurrent: true);
         _ = End();
-        _wait.CountersRead(Gathering with { Age = (ulong)age }, At(30), isCurrent: true, Timing);
-        _wait.CountersRead(Gathering with { Age = (ulong)age }, At(31), isCurrent: true, Timing);
-        Report(13, Three, at: 35, left: Fourth);
-        _wait.CountersRead(Next, At(35), isCurrent: true, Timing);
-        Assert.That(End(), Is.EqualTo(At(end)));
+        _wait.CountersRead(Gathering, At(30), isCurrent: true);
+        Report(next, Three, at: 35, left: Fourth);
+        _wait.CountersRead(Next, At(35), isCurrent: true);
+        Assert.That(End(), Is.EqualTo(At(from + 10)));
+        Assert.That(_wait.Outside, Is.EqualTo(new OutsideLeases(next, At(from))));
     }
 
     [Test]
-    public void Age_that_is_read_long_after_the_exit_lengthens_no_wait()
+    public void Leases_of_missing_nodes_count_until_all_nodes_are_members()
     {
-        Report(9, Four, at: 0);
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        Report(9, Three, at: 1);
         _ = End();
-        _wait.CountersRead(Gathering, At(20), isCurrent: true, Timing);
-        _wait.CountersRead(Gathering with { Age = 1300 }, At(30), isCurrent: true, Timing);
-        Report(13, Three, at: 35, left: Fourth);
-        _wait.CountersRead(Next, At(35), isCurrent: true, Timing);
-        Assert.That(End(), Is.EqualTo(At(30)));
-    }
+        Report(13, Four, at: 20);
+        _ = End();
+        Assert.That(_wait.Outside?.StartedBy, Is.EqualTo(At(1)));
 
-    [Test]
-    public void Exit_that_only_the_next_rings_counters_show_counts_from_that_reading()
-    {
-        Report(9, Four, at: 0);
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
+        Report(17, LeaseScene.Nodes(1, 2, 3, 4, 5), at: 30);
         _ = End();
-        Report(13, LeaseScene.Nodes(1, 2, 3, 4, 5), at: 35);
-        _wait.CountersRead(Next, At(36), isCurrent: true, Timing);
-        Assert.That(End(), Is.EqualTo(At(11)));
+        Assert.That(_wait.Outside, Is.EqualTo(new OutsideLeases(17, null)));
     }
 
     [Test]
@@ -105,7 +94,7 @@ public sealed class RingWaitTests
     {
         TokenState[] others = [Gathering, First with { CommitEntered = 9 }, First with { OperationalEntered = 8 }];
         Assert.That(others.Where(First.IsSameRing), Is.Empty);
-        Assert.That(First.IsSameRing(First with { Received = 101, Age = 5 }));
+        Assert.That(First.IsSameRing(First with { Received = 101 }));
     }
 
     [Test]
@@ -113,31 +102,6 @@ public sealed class RingWaitTests
     {
         Report(9, LeaseScene.Nodes(1, 2, 3, 4, 5), at: 0);
         Assert.That(End(lease: 1), Is.EqualTo(At(2)));
-    }
-
-    // The token was lost 1.5 s before the ring was left, but the reading that shows it came late.
-    [Test]
-    public void Lost_token_never_makes_the_wait_longer()
-    {
-        Report(9, Four, at: 0);
-        _wait.CountersRead(First, At(0), isCurrent: true, Timing);
-        _ = End();
-        _wait.CountersRead(Gathering, At(100), isCurrent: true, Timing);
-        _wait.CountersRead(Gathering with { Age = 1500 }, At(102), isCurrent: true, Timing);
-        _wait.CountersRead(Gathering with { Age = 1500 }, At(103), isCurrent: true, Timing);
-        Report(13, Three, at: 104, left: Fourth);
-        _wait.CountersRead(Next, At(104), isCurrent: true, Timing);
-        Assert.That(End(), Is.EqualTo(At(110)));
-    }
-
-    [Test]
-    public void Age_that_is_read_together_with_a_new_token_says_nothing()
-    {
-        RingExit exit = new(First);
-        TokenState later = First with { Received = 101, Age = 5000 };
-        exit.Add(later, At(10), Timing);
-        exit.Add(later, At(11), Timing);
-        Assert.That(exit.LastTokenBy, Is.Null);
     }
 
     [Test]

@@ -34,7 +34,10 @@ public sealed class ConfiguredVotesTests
     // The device gives its vote to one side, and another side cannot know which.
     [TestCase("1 2", 1UL, "1", ExpectedResult = false)]
     [TestCase("1 2", 1UL, "1 2", ExpectedResult = true)]
-    [TestCase("1 2 3", 2UL, "1 2", ExpectedResult = false)]
+    [TestCase("1 2 3", 2UL, "1 2", ExpectedResult = true)]
+    [TestCase("1 2 3", 2UL, "1", ExpectedResult = false)]
+    [TestCase("1 2 3 4", 1UL, "1 2", ExpectedResult = false)]
+    [TestCase("1 2 3 4", 3UL, "1 2 3", ExpectedResult = true)]
     [TestCase("1 2 3", 2UL, "1 2 3", ExpectedResult = true)]
     public bool A_devices_votes_are_never_the_members(string nodes, ulong device, string members) =>
         (Of(nodes, device) with { TieBreaker = new NodeId(1) }).IsExclusive(Nodes(members));
@@ -45,6 +48,11 @@ public sealed class ConfiguredVotesTests
         Assert.That(Of("1 2").Explain(Nodes("1")), Does.Contain("1 of the 2 votes").And.Contain("fencing"));
         Assert.That(Of("1 2 3 4").Explain(Nodes("1 2")), Does.Contain("2 of the 4 votes").And.Not.Contain("fencing"));
     }
+
+    [Test]
+    public void Members_whose_ids_are_not_in_the_list_are_told_that_corosync_needs_a_restart() => Assert.That(
+        Of("1 2 3").Explain(Nodes("7 8 9")),
+        Does.Contain("[7 8 9]").And.Contain("restart of corosync").And.Not.Contain("operator"));
 
     private static ConfiguredVotes Of(string nodes, ulong device = 0) =>
         new(Nodes(nodes).ToDictionary(static id => id, static _ => 1UL), device > 0, device, null, false);

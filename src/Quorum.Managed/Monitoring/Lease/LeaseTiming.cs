@@ -5,7 +5,10 @@ namespace Quorum.Managed;
 // the nodes notice a change of the timeouts one after the other.
 internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
 {
-    // How often the whole configuration is read again, because corosync does not report a reload.
+    // The timeouts are read about this often, even if no message comes back. So a reload shortens a lease in time.
+    public static readonly TimeSpan TimeoutsEvery = TimeSpan.FromMilliseconds(500);
+
+    // How often the whole configuration is read again, because the quorum service does not report a reload.
     private static readonly TimeSpan ReadEvery = TimeSpan.FromSeconds(10);
 
     // After this time, all nodes have read a change of the timeouts.
@@ -14,6 +17,7 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     private Moment? _readAt;
     private TimeSpan _shortest;
     private TimeSpan _longest;
+    private TimeSpan _shortestRetransmit;
     private Moment _changedAt;
 
     public TokenTiming? Timing { get; private set; }
@@ -22,6 +26,12 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     public QuorumException? Refusal { get; private set; }
 
     public bool IsDue => _readAt is not { } at || time.Now() - at >= ReadEvery;
+
+    // When the last reading of the timeouts began. The daemon got any newer timeouts after that.
+    public Moment AskedAt { get; private set; }
+
+    // Questions can come a little early, so half of the interval is enough.
+    public bool AreTimeoutsDue => time.Now() - AskedAt >= TimeoutsEvery / 2;
 
     // The timeouts are known, and were read after the newest notification.
     public bool IsCurrent => _readAt is not null && Timing is not null;
@@ -37,9 +47,10 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     public TimeSpan? MessageInterval => Renewal / 1.8;
 
     // How old a lease can get on a healthy cluster. A pair is sent after 1.5 times token_retransmit. The rest is for
-    // its way, and allows for a token that is lost and sent again.
-    private TimeSpan? Renewal => Timing is not { } timing ? null
-        : timing.Retransmit > TimeSpan.Zero && timing.Retransmit * 2.7 < _shortest * 0.6 ? timing.Retransmit * 2.7
+    // its way, and allows for a token that is lost and sent again. During a change, the shorter lease keeps the quicker
+    // renewal, so that a grace which fits before and after a reload also fits in between.
+    private TimeSpan? Renewal => Timing is null ? null
+        : _shortestRetransmit > TimeSpan.Zero && _shortestRetransmit * 2.7 < _shortest * 0.6 ? _shortestRetransmit * 2.7
         : _shortest * 0.6;
 
     public void ReadAgain() => _readAt = null;
@@ -53,14 +64,18 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
             bool isFirst = _longest == TimeSpan.Zero;
             _shortest = isFirst || read.Consensus < _shortest ? read.Consensus : _shortest;
             _longest = isFirst || read.Consensus > _longest ? read.Consensus : _longest;
+            _shortestRetransmit =
+                isFirst || read.Retransmit < _shortestRetransmit ? read.Retransmit : _shortestRetransmit;
             _changedAt = now;
         }
         else if (configuration.Timing is { } same && now - _changedAt > Spread + _longest)
         {
             _shortest = _longest = same.Consensus;
+            _shortestRetransmit = same.Retransmit;
         }
 
         Timing = configuration.Timing;
+        AskedAt = Timing is null ? AskedAt : configuration.AskedAt;
         Refusal = Renewal is not { } renewal ? LeaseErrors.NoTiming()
             : Lease <= renewal ? LeaseErrors.TooShort(_shortest, margin, renewal)
             : null;

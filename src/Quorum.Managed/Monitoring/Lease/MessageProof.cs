@@ -10,31 +10,23 @@ namespace Quorum.Managed;
 // has passed the token on.
 internal sealed class MessageProof(CpgMember self)
 {
+    // The messages that are under way in this ring, the oldest first. Each counts whenever it comes back.
+    private readonly List<(byte[] Bytes, bool IsSecond, Moment FirstSentAt)> _awaited = [];
+
     private RingId? _ring;
     private long _number;
 
-    // The only message that counts when it comes back; null if none is under way.
-    private byte[]? _awaited;
-    private bool _isSecond;
+    // Of the first message that came back last.
     private Moment _firstSentAt;
 
     // The newest proof; null before the first.
     public RingProof? Newest { get; private set; }
 
-    // Gives up a pair that is under way, and returns the first message of the next. Send it after this call.
-    public byte[] BeginPair(Moment now)
-    {
-        _firstSentAt = now;
-        _isSecond = false;
-        return CreateMessage();
-    }
+    // Returns the first message of a pair. Send it after this call. Earlier pairs may still be under way.
+    public byte[] BeginPair(Moment now) => CreateMessage(isSecond: false, now);
 
     // Returns the second message of the pair. Call it after Take has asked for it.
-    public byte[] ContinuePair()
-    {
-        _isSecond = true;
-        return CreateMessage();
-    }
+    public byte[] ContinuePair() => CreateMessage(isSecond: true, _firstSentAt);
 
     // Takes the connection's events in their order.
     public ProofStep Take(CpgNotification notification)
@@ -43,35 +35,39 @@ internal sealed class MessageProof(CpgMember self)
         {
             // A message that is under way may get its token from the new ring, which can lack members of the old one.
             _ring = changed.RingId;
-            _awaited = null;
+            _awaited.Clear();
             return ProofStep.NewRing;
         }
 
-        if (notification is not CpgMessage message || !IsAwaited(message) || _ring is not { } ring)
+        int index = notification is CpgMessage message && message.Sender == self
+            ? _awaited.FindIndex(sent => message.Data.Span.SequenceEqual(sent.Bytes))
+            : -1;
+        if (index < 0 || _ring is not { } ring)
         {
             return ProofStep.None;
         }
 
-        _awaited = null;
-        if (!_isSecond)
+        // Messages come back in their order, so the older ones are lost.
+        (_, bool isSecond, Moment firstSentAt) = _awaited[index];
+        _awaited.RemoveRange(0, index + 1);
+        if (!isSecond)
         {
+            _firstSentAt = firstSentAt;
             return ProofStep.SendSecond;
         }
 
-        Newest = new RingProof(ring, _firstSentAt);
+        Newest = new RingProof(ring, firstSentAt);
         return ProofStep.Proved;
     }
 
-    private bool IsAwaited(CpgMessage message) =>
-        _awaited is not null && message.Sender == self && message.Data.Span.SequenceEqual(_awaited);
-
     // corosync before 3.1.6 can damage messages. With the random half, no damage turns one message into a later one.
-    private byte[] CreateMessage()
+    private byte[] CreateMessage(bool isSecond, Moment firstSentAt)
     {
-        _awaited = new byte[2 * sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(_awaited, ++_number);
-        BinaryPrimitives.WriteInt64LittleEndian(_awaited.AsSpan(sizeof(long)), Random.Shared.NextInt64());
-        return _awaited;
+        byte[] bytes = new byte[2 * sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, ++_number);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(sizeof(long)), Random.Shared.NextInt64());
+        _awaited.Add((bytes, isSecond, firstSentAt));
+        return bytes;
     }
 }
 

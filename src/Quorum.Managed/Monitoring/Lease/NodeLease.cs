@@ -11,7 +11,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     private readonly LeaseTiming _timing = new(margin, time);
     private RingWait _wait = new();
     private RingProof? _proof;
-    private Moment? _start;
+    private Moment? _provedAt;
     private QuorumException? _statisticsError;
     private QuorumException? _groupError;
 
@@ -19,7 +19,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     private bool _hasStatistics;
 
     // Null before the first lease.
-    public Moment? End => _start + _timing.Lease;
+    public Moment? End { get; private set; }
 
     public bool IsRunning => End is { } end && time.Now() < end;
 
@@ -35,7 +35,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     // Why there is no lease. Only valid while no lease runs.
     public QuorumUnknownReason ReasonForNone =>
         Refusal is not null ? QuorumUnknownReason.LeaseUnavailable
-        : _start is null ? QuorumUnknownReason.Settling
+        : End is null ? QuorumUnknownReason.Settling
         : QuorumUnknownReason.LeaseExpired;
 
     public TimeSpan? LeastLeft => DaemonRefusal is null ? _timing.LeastLeft : null;
@@ -43,19 +43,29 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     // How often a pair of messages is wanted; null if this daemon is to get no messages.
     public TimeSpan? MessageInterval => DaemonRefusal is null ? _timing.MessageInterval : null;
 
+    // Null while the timeouts are not known.
+    public LeaseFacts? Facts => _timing.Timing is null ? null : new(_timing.Lease, _provedAt, _wait.Outside);
+
     public bool WantsConfiguration => _timing.IsDue;
 
+    public bool WantsTimeouts => End is not null && _timing.AreTimeoutsDue;
+
     // The counters only shorten the wait of the next ring. While messages come back in time, no ring is being formed.
-    public bool WantsCounters => _statisticsError is not null || _wait.WantsCounters || IsProofLate;
+    public bool WantsCounters => _statisticsError is not null || _wait.WantsCounters || MayLeaveRing;
 
     // How soon the daemon must be asked again. The sooner a reading shows that this node has left its ring, the sooner
     // the wait of the next ring ends.
-    public TimeSpan? ProbeInterval => MessageInterval / (IsProofLate ? 12 : 2);
+    public TimeSpan? ProbeInterval =>
+        MessageInterval / (MayLeaveRing ? 24 : 2) is var interval && interval > LeaseTiming.TimeoutsEvery
+            ? LeaseTiming.TimeoutsEvery
+            : interval;
 
     private QuorumException? DaemonRefusal => _statisticsError ?? _timing.Refusal;
 
-    private bool IsProofLate =>
+    // A proof is late, and no reading has shown yet that this node has left its ring.
+    private bool MayLeaveRing =>
         MessageInterval is { } interval
+        && !_wait.HasLeft
         && _groupError is null
         && (_proof is not { } proof || time.Now() - proof.Start > interval * 1.25);
 
@@ -64,7 +74,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     {
         _wait = new RingWait();
         _proof = null;
-        _start = null;
+        End = _provedAt = null;
         _statisticsError = _groupError = null;
         _hasStatistics = false;
         _timing.ReadAgain();
@@ -76,7 +86,17 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         _timing.ReadAgain();
     }
 
-    public void ConfigurationRead(DaemonConfiguration configuration) => _timing.Read(configuration);
+    // A monitor that connects after a reload waits only by the new timeouts, so a running lease gets the new length. That
+    // counts from the last reading of the old timeouts. From the old proof, it could be over at once on a healthy node.
+    public void ConfigurationRead(DaemonConfiguration configuration)
+    {
+        (Moment beforeReload, TimeSpan oldLength) = (_timing.AskedAt, _timing.Lease);
+        _timing.Read(configuration);
+        if (End is not null && _timing.Lease < oldLength)
+        {
+            End = Moment.Earlier(End, beforeReload + _timing.Lease);
+        }
+    }
 
     // isCurrent: the reading began after the newest notification.
     public void CountersRead(TokenReading reading, bool isCurrent)
@@ -89,10 +109,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         {
             _statisticsError = null;
             _hasStatistics = true;
-            if (_timing.Timing is { } timing)
-            {
-                _wait.CountersRead(counters, reading.ReceivedAt, isCurrent, timing);
-            }
+            _wait.CountersRead(counters, reading.ReceivedAt, isCurrent);
         }
     }
 
@@ -116,7 +133,12 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     {
         if (_proof is { } proof && proof.Ring.Sequence == ringSequence && _hasStatistics && DaemonRefusal is null)
         {
-            _start = Moment.Later(_start, proof.Start);
+            End = Moment.Later(End, proof.Start + _timing.Lease);
+            _provedAt = IsWaiting ? _provedAt : proof.Start;
         }
     }
 }
+
+// What an election needs to give its leader a longer lease than the monitor's. Length: of the monitor's lease.
+// ProvedAt: the start of the newest proof in an exclusive ring whose wait is over, however old; null if there is none.
+internal readonly record struct LeaseFacts(TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside);

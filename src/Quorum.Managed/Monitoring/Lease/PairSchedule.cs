@@ -4,14 +4,15 @@ namespace Quorum.Managed;
 // costs time. It does no I/O and has no lock.
 internal sealed class PairSchedule(TimeProvider time)
 {
-    // While no ring can be formed, corosync keeps all messages. So the time that a message gets doubles, this often.
+    // While no ring can be formed, corosync keeps all messages. So the pause between pairs doubles, this often.
     private const int MostDoublings = 6;
 
     private (Moment At, DateTimeOffset Utc)? _pairBegan;
     private Moment _sentAt;
     private int _doublings;
 
-    public bool IsUnderWay { get; private set; }
+    // No message has come back since the last pair began.
+    public bool IsSilent { get; private set; }
 
     // Zero or less if the next pair is due. It is rounded up, because timers round down to milliseconds.
     public TimeSpan UntilNextPair(TimeSpan interval)
@@ -24,19 +25,18 @@ internal sealed class PairSchedule(TimeProvider time)
         // A message wakes the idle totem token for dozens of rounds. If all processes of the cluster send when the wall
         // clock reaches a multiple of the interval, one wake-up serves all.
         TimeSpan sinceMultiple = TimeSpan.FromTicks(began.Utc.UtcTicks % interval.Ticks);
-        Moment due = IsUnderWay ? _sentAt + (interval * (1 << _doublings)) : began.At + (interval - sinceMultiple);
+        Moment due = IsSilent ? _sentAt + (interval * (1 << _doublings)) : began.At + (interval - sinceMultiple);
         return TimeSpan.FromMilliseconds(Math.Ceiling((due - time.Now()).TotalMilliseconds));
     }
 
-    // A pair that is still under way is given up.
     public void PairBegins()
     {
-        _doublings = IsUnderWay ? Math.Min(_doublings + 1, MostDoublings) : 0;
+        _doublings = IsSilent ? Math.Min(_doublings + 1, MostDoublings) : 0;
         _pairBegan = (time.Now(), time.GetUtcNow());
-        IsUnderWay = true;
+        IsSilent = true;
     }
 
     public void MessageSent() => _sentAt = time.Now();
 
-    public void PairCameBack() => IsUnderWay = false;
+    public void MessageCameBack() => IsSilent = false;
 }

@@ -36,7 +36,7 @@ internal sealed class PairSender(CpgConnection connection, TimeProvider time)
     private ValueTask BeginPairAsync(CancellationToken cancellationToken)
     {
         // The connection's rings are small. A stranger's message that does not fit holds up all later events forever.
-        if (_schedule.IsUnderWay && _hadStranger)
+        if (_schedule.IsSilent && _hadStranger)
         {
             throw new IOException("Another process has joined the lease's group, and a message has not come back.");
         }
@@ -54,10 +54,11 @@ internal sealed class PairSender(CpgConnection connection, TimeProvider time)
                 _schedule = new PairSchedule(time);
                 return null;
             case ProofStep.SendSecond:
+                _schedule.MessageCameBack();
                 await SendAsync(_proof.ContinuePair(), cancellationToken).ConfigureAwait(false);
                 return null;
             case ProofStep.Proved:
-                _schedule.PairCameBack();
+                _schedule.MessageCameBack();
                 return _proof.Newest;
             default:
                 return null;

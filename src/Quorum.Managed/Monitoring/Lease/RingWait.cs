@@ -9,12 +9,15 @@ namespace Quorum.Managed;
 // forward. So a reading that fails or comes late costs time, and never lets two sides act.
 internal sealed class RingWait
 {
+    // corosync gives a new ring the highest number that any of its nodes knows, plus this.
+    public const ulong RingStep = 4;
+
     // A node that had no exclusive ring waits this much longer. By then no other member still reports a ring without
     // it.
     private static readonly TimeSpan Newcomer = TimeSpan.FromSeconds(1);
 
     // If the new ring excludes no node, a member can still report the previous ring for this long.
-    private static readonly TimeSpan Reporting = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Reporting = QuorumMonitorOptions.DefaultMaxStaleness;
 
     private Ring? _ring;
     private Ring? _previous;
@@ -23,7 +26,13 @@ internal sealed class RingWait
     public Moment? End => _ring?.End;
 
     // The counters have not been read since the newest ring was reported.
-    public bool WantsCounters => _ring is { Exit: null };
+    public bool WantsCounters => _ring is { Gatherings: null };
+
+    // A reading has shown that this node has left the newest ring. Further readings cannot shorten a wait.
+    public bool HasLeft => _ring is { LeftBy: not null };
+
+    // Null before the first ring.
+    public OutsideLeases? Outside => _ring is { } ring ? new(ring.Sequence, ring.OutsideStartedBy) : null;
 
     public void Notified(QuorumNotification notification, Moment now)
     {
@@ -45,18 +54,16 @@ internal sealed class RingWait
         }
     }
 
-    // isCurrent: the reading began after the newest notification.
-    public void CountersRead(TokenState counters, Moment readBy, bool isCurrent, TokenTiming timing)
+    // isCurrent: the reading began after the newest notification, so the forming of that ring is counted in it.
+    //
+    // Only a counter that has grown is evidence. An operator can clear the statistics at any moment. That can hide a
+    // gathering, but it cannot feign one.
+    public void CountersRead(TokenState counters, Moment readBy, bool isCurrent)
     {
-        if (_ring?.Exit is { } exit)
+        if (_ring is { } ring && isCurrent)
         {
-            exit.Add(counters, readBy, timing);
-        }
-        else if (_ring is not null && isCurrent)
-        {
-            _ring.Exit = new RingExit(counters);
-            _previous?.Exit?.Add(counters, readBy, timing);
-            _ring.FollowsDirectly = _previous?.Exit?.IsFollowedBy(counters) == true;
+            ring.LeftBy ??= counters.GatherEntered > ring.Gatherings ? readBy : null;
+            ring.Gatherings = counters.GatherEntered;
         }
     }
 
@@ -66,8 +73,10 @@ internal sealed class RingWait
         if (_ring is { } ring)
         {
             ring.IsExclusive = votes.IsExclusive(ring.Members);
-            Moment end = EndOf(ring, votes, longestLease);
-            ring.End = ring.End is { } known && known < end ? known : end;
+            bool excludesNobody = votes.AreAll(ring.Members) && !(_previous?.Members.Without(ring.Members).Count > 0);
+            (Moment end, Moment? startedBy) = Judge(ring, excludesNobody, longestLease);
+            ring.End = Moment.Earlier(ring.End, end);
+            ring.OutsideStartedBy = excludesNobody || ring.OutsideStartedBy is null ? null : startedBy;
         }
     }
 
@@ -82,31 +91,28 @@ internal sealed class RingWait
     }
 
     // The rows of the table in docs/lease.md, in their order.
-    private Moment EndOf(Ring ring, ConfiguredVotes votes, TimeSpan longestLease)
+    private (Moment End, Moment? OutsideStartedBy) Judge(Ring ring, bool excludesNobody, TimeSpan longestLease)
     {
-        bool excludesNobody = votes.AreAll(ring.Members) && !(_previous?.Members.Without(ring.Members).Count > 0);
         TimeSpan wait = excludesNobody && Reporting < longestLease ? Reporting : longestLease;
         if (_previous is not { IsExclusive: true, End: { } previousEnd })
         {
-            return ring.ReportedAt + wait + Newcomer;
+            return (ring.ReportedAt + wait + Newcomer, ring.ReportedAt);
         }
 
-        if (!ring.FollowsDirectly
+        if (ring.Sequence - _previous.Sequence >= 2 * RingStep
             || ring.Change is not { } change
             || (change.Joined.Count > 0 && change.Left.Count > 0))
         {
-            return Moment.Later(previousEnd, ring.ReportedAt + wait);
+            return (Moment.Later(previousEnd, ring.ReportedAt + wait), ring.ReportedAt);
         }
 
         if (change.Left.Count == 0)
         {
-            return previousEnd;
+            return (previousEnd, _previous.OutsideStartedBy);
         }
 
-        Moment end = Moment.Later(previousEnd, _previous.Exit!.LeftBy!.Value + longestLease);
-        return _previous.Exit.LastTokenBy + longestLease + Newcomer is { } afterToken && afterToken < end
-            ? afterToken
-            : end;
+        Moment leftBy = _previous.LeftBy ?? ring.ReportedAt;
+        return (Moment.Later(previousEnd, leftBy + longestLease), leftBy);
     }
 
     // change: who has joined and left; null with model V0, which does not report that.
@@ -117,9 +123,16 @@ internal sealed class RingWait
         // The ring is quorate, and has the majority. So no other ring can give leases while it lasts.
         public bool IsExclusive { get; set; }
 
-        // This node was in no other ring between the previous one and this one.
-        public bool FollowsDirectly { get; set; }
+        public Moment? OutsideStartedBy { get; set; } = ReportedAt;
 
-        public RingExit? Exit { get; set; }
+        // How often the daemon had begun to form a ring, at the last reading.
+        public ulong? Gatherings { get; set; }
+
+        // This node had left the ring by then. Null while no reading shows that.
+        public Moment? LeftBy { get; set; }
     }
 }
+
+// Every lease of a node outside of this ring had started by StartedBy, which is null if no node is outside. An election
+// with a longer lease counts its longer wait from there.
+internal readonly record struct OutsideLeases(ulong RingSequence, Moment? StartedBy);
