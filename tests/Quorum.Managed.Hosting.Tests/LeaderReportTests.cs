@@ -81,7 +81,7 @@ public sealed class LeaderReportTests
         LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
         options = options with { Connector = new ElectionConnector(options.Connection, time) };
         await using ElectionMember member =
-            await ElectionMember.JoinAsync(name, options, time, null, static _ => { }, default);
+            await ElectionMember.JoinAsync(name, options, time, null, new(default), static _ => { }, default);
         File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
         Exception? error = new IOException("cmap has refused this process.");
 

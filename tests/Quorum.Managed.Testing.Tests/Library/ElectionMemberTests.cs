@@ -16,7 +16,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     public async Task JoinAsync()
     {
         _reports = [];
-        _member = await ElectionMember.JoinAsync(Name, OptionsAt(1), Time, null, _reports.Enqueue, default);
+        _member = await ElectionMember.JoinAsync(Name, OptionsAt(1), Time, null, new(default), _reports.Enqueue, default);
     }
 
     [TearDown]
@@ -195,7 +195,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         PatientOptions connection = PatientOptions.At(nodes[1].Endpoint);
         LeaderElectionOptions options = new() { Connection = connection, Connector = new(connection, Time) };
         await using ElectionMember member =
-            await ElectionMember.JoinAsync(Name, options, Time, null, _ => { }, default);
+            await ElectionMember.JoinAsync(Name, options, Time, null, new(default), _ => { }, default);
 
         Task<ElectionTerm?> leading = member.LeadAsync(new(0, 5 * Second, _reports.Enqueue), CancellationToken.None);
         Assert.That(

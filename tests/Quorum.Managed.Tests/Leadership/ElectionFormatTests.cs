@@ -15,6 +15,21 @@ public sealed class ElectionFormatTests
         Assert.That(ElectionMessage.Read(Bytes(Claim + "FFFF")), Is.EqualTo(claim));
     }
 
+    [Test]
+    public void Lease_duration_follows_the_bytes_that_older_versions_read()
+    {
+        const string Added = "80D1F00800000000 0D00000000000000";
+        ElectionMessage claim = new(ElectionWord.Claim, 7, 0x102, 0x304, TimeSpan.FromSeconds(15), 13);
+
+        Assert.That(claim.ToBytes(), Is.EqualTo(Bytes(Claim + Added)));
+        Assert.That(ElectionMessage.Read(Bytes(Claim + Added + "FFFF")), Is.EqualTo(claim));
+    }
+
+    [TestCase("FFFFFFFFFFFFFFFF", 0)]
+    [TestCase("FFFFFFFFFFFFFF7F", 10)]
+    public void Lease_duration_of_a_stranger_stays_within_the_range(string hex, int minutes) => Assert.That(
+        ElectionMessage.Read(Bytes(Claim + hex + hex))?.Duration, Is.EqualTo(TimeSpan.FromMinutes(minutes)));
+
     [TestCase("514D656C")]
     [TestCase("514D656C 01020000 0700000000000000 0201000000000000 04030000000000")]
     [TestCase("514D656C 02020000 0700000000000000 0201000000000000 0403000000000000")]

@@ -78,7 +78,10 @@ public sealed class ElectionRuleTests
     }
 
     private ElectionRule Create(TimeSpan clockError) =>
-        new(ElectionClock.Begin(DateTimeOffset.UnixEpoch.AddYears(56) + clockError, _now)) { IsCandidate = true };
+        new(ElectionClock.Begin(DateTimeOffset.UnixEpoch.AddYears(56) + clockError, _now), new LeaseDurations(default))
+        {
+            IsCandidate = true,
+        };
 
     // Lets a process lead that gets all of its messages back at once. Returns them.
     private List<ElectionMessage> Lead(ElectionRule rule, CpgMember self, QuorumLease lease, TimeSpan? tick = null)

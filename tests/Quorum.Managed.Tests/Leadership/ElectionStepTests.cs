@@ -18,7 +18,7 @@ public sealed class ElectionStepTests
     public void Join()
     {
         _clock = ElectionClock.Begin(DateTimeOffset.FromUnixTimeSeconds(1000), At(0));
-        _rule = new ElectionRule(_clock) { IsCandidate = true };
+        _rule = new ElectionRule(_clock, new LeaseDurations(default)) { IsCandidate = true };
         _rule.GroupChanged(new CpgGroupChanged([Self], [Self], []), Self, At(0));
         _rule.RingChanged(Ring, Nodes, At(0));
         Assert.That(Step(0)?.Word, Is.EqualTo(ElectionWord.Idle));
@@ -125,7 +125,6 @@ public sealed class ElectionStepTests
     public void Lease_that_is_over_allows_no_claim() =>
         Assert.That(_rule.Step(At(3), new QuorumLease(Ring, Nodes, At(3))), Is.Null);
 
-    // The timeouts were reloaded.
     [Test]
     public void Shorter_lease_does_not_take_back_the_time_of_a_term()
     {

@@ -40,8 +40,17 @@ internal sealed class ElectionLease : IAsyncDisposable
 
     public QuorumLease? Current =>
         _monitor.Current is { LeaseEnd: { } end, IsExclusive: true, RingId: { } ring } now && !HasTwoNodes
-            ? new QuorumLease(ring, now.Members, Moment.At(end))
+            ? new QuorumLease(ring, now.Members, _monitor.Time.At(end), OutsideStartedBy(ring))
             : null;
+
+    // Null while the timeouts are not known.
+    public LeaseFacts? Facts => _monitor.LeaseFacts;
+
+    public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
+
+    // corosync itself says that this node cannot lead. A long lease is for silence, and does not outlast such a no.
+    public bool IsDenied =>
+        IsInquorate || _monitor.Current.UnknownReason == QuorumUnknownReason.NotExclusive || HasTwoNodes;
 
     // What a lease has left just before it is renewed, at the least; null while the timeouts are not known.
     public TimeSpan? LeastLeft => _monitor.LeastLeaseLeft;
@@ -59,6 +68,12 @@ internal sealed class ElectionLease : IAsyncDisposable
             }
 
             QuorumSnapshot now = _monitor.Current;
+            if (now is { RingSequence: not null, RingId: null, UnknownReason: not QuorumUnknownReason.Disconnected })
+            {
+                return Refuse(
+                    "An election needs the quorum model V1, which this corosync lacks. Upgrade it to 3.1.6 or newer");
+            }
+
             return HasTwoNodes
                 ? Refuse(
                     "An election needs at least three nodes with votes, and this cluster has two. "
@@ -68,6 +83,8 @@ internal sealed class ElectionLease : IAsyncDisposable
                     + $"Add a node with a vote, or {UsePacemaker}")
                 : now.UnknownReason switch
                 {
+                    QuorumUnknownReason.NotExclusive when _monitor.Votes?.Unlisted(now.Members).Count > 0 =>
+                        Refuse($"There can be no elected leader now. {now.Error?.Message.TrimEnd('.')}"),
                     QuorumUnknownReason.NotExclusive or QuorumUnknownReason.LeaseUnavailable => Refuse(
                         $"There can be no elected leader now. {now.Error?.Message} To have one, {UsePacemaker}"),
                     QuorumUnknownReason.Disconnected or QuorumUnknownReason.NoQuorumProvider =>
@@ -78,8 +95,7 @@ internal sealed class ElectionLease : IAsyncDisposable
     }
 
     // With two nodes, nobody could lead once one of them is gone.
-    private bool HasTwoNodes =>
-        _monitor.Votes is { } votes && (votes.IsTwoNode || votes.Nodes.Values.Count(static vote => vote > 0) == 2);
+    private bool HasTwoNodes => _monitor.Votes is { IsTwoNode: true } or { VotingNodes: 2 };
 
     public async ValueTask DisposeAsync()
     {
@@ -105,6 +121,10 @@ internal sealed class ElectionLease : IAsyncDisposable
 
     public static QuorumException Refuse(string why) =>
         new(CorosyncError.NotSupported, 0, Ipc.IpcStage.Request, $"{why}.");
+
+    // If the monitor has gone on to a newer ring, what it knows says nothing about this one.
+    private Moment? OutsideStartedBy(RingId ring) =>
+        Facts?.Outside is { } outside && outside.RingSequence == ring.Sequence ? outside.StartedBy : _monitor.Time.Now();
 
     // The uids are a text of their own, because options compare lists by reference, and each election has its own list.
     private readonly record struct Key(QuorumConnectionOptions Connection, string TrustedUids, TimeProvider? Time);

@@ -14,6 +14,9 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
 
+    // If the rule has not looked at the time for longer, this process has stalled.
+    private static readonly TimeSpan LongestStep = SendTimeout * 1.5;
+
     // After a term that lapsed, a process that goes on to be a candidate says so at once.
     private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(1);
 
@@ -29,6 +32,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private readonly ElectionMemory _memory;
     private readonly ElectionClock _clock;
     private readonly ElectionRule _rule;
+    private readonly LeaseDurations _durations;
     [SuppressMessage("Usage", "CA2213", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
     private readonly SemaphoreSlim _event = new(0);
     [SuppressMessage("Usage", "CA2213", Justification = "The loops may still use it. Once cancelled, it owns nothing.")]
@@ -40,7 +44,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private ElectionTerm? _term;
     private Moment _termBegan;
     private Moment _candidateUntil;
-    private NodeList _ring;
+    private Moment _steppedAt;
     private Candidacy? _reportedTo;
     private string? _problem;
 
@@ -50,7 +54,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         PacemakerPresence? pacemaker,
         CpgConnection group,
         ElectionLease lease,
-        ElectionMemory memory)
+        ElectionMemory memory,
+        LeaseDurations durations)
     {
         _name = name;
         _time = time;
@@ -58,9 +63,10 @@ internal sealed class ElectionMember : IAsyncDisposable
         _group = group;
         _lease = lease;
         _memory = memory;
+        _durations = durations;
         _candidateUntil = time.Now();
         _clock = memory.Recall(time.GetUtcNow(), time.Now());
-        _rule = new ElectionRule(_clock);
+        _rule = new ElectionRule(_clock, durations);
         // Write the file now, so that its memory is allocated and a later write cannot fail.
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
@@ -88,6 +94,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         LeaderElectionOptions options,
         TimeProvider time,
         PacemakerPresence? pacemaker,
+        LeaseDurations durations,
         Action<Exception?> report,
         CancellationToken cancellationToken)
     {
@@ -107,7 +114,8 @@ internal sealed class ElectionMember : IAsyncDisposable
                 pacemaker,
                 group,
                 lease,
-                ElectionMemory.Open(options.Connection.SharedMemoryDirectory, name));
+                ElectionMemory.Open(options.Connection.SharedMemoryDirectory, name),
+                durations);
         }
         catch
         {
@@ -146,15 +154,28 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         lock (_lock)
         {
-            (QuorumLease? lease, Moment now) = ReadLeaseAndTime();
-            _rule.Renew(now, lease);
+            Moment now = Renew().Now;
             if (term == _term && _rule.IsLeading && IsConnected)
             {
                 return term.LastEnd = _rule.End(now);
             }
 
-            term.Lose();
+            if (!term.IsLost)
+            {
+                term.Lose(WhyNotRenewed());
+            }
+
             return term.LastEnd;
+        }
+    }
+
+    // Why the present term has less time left than a healthy one; null if it has not.
+    public string? WhyEnding()
+    {
+        lock (_lock)
+        {
+            Moment now = _time.Now();
+            return _rule.End(now) - now < LeastLeft ? WhyNotRenewed() : null;
         }
     }
 
@@ -164,8 +185,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         lock (_lock)
         {
-            (QuorumLease? lease, Moment now) = ReadLeaseAndTime();
-            _rule.Renew(now, lease);
+            Moment now = Renew().Now;
             _rule.IsCandidate = false;
             _candidateUntil = now;
             if (staysCandidate && term == _term && _rule.IsLeading && now - _termBegan > ShortestSteadyTerm)
@@ -219,7 +239,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             lock (_lock)
             {
                 // Others may lead after ElectionRule.Longest: they are told of the end of this connection.
-                _term?.Lose();
+                _term?.Lose(ElectionReasons.Disconnected);
                 _term = null;
             }
         }
@@ -227,24 +247,61 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private async Task ReadAsync(CancellationToken cancellationToken)
     {
+        Task arrival = Task.CompletedTask;
+        TimeSpan pause = _durations.Own > TimeSpan.Zero ? Tick : Timeout.InfiniteTimeSpan;
         while (true)
         {
-            try
-            {
-                await foreach (CpgNotification notification in
-                    _group.ReadNotificationsAsync(cancellationToken).ConfigureAwait(false))
-                {
-                    lock (_lock)
-                    {
-                        Read(notification);
-                    }
+            cancellationToken.ThrowIfCancellationRequested();
 
-                    _ = _event.Release();
-                }
-            }
-            catch (QuorumException e) when (e is not QuorumConnectionClosedException)
+            // The time is read first: a candidate can join while this process is suspended after the look.
+            Moment lookedAt = _time.Now();
+            if (!TryReadEvent())
             {
-                // Somebody sent a message that is too long to be one of an election.
+                ExtendTerm(lookedAt);
+                arrival = arrival.IsCompleted ? WaitForEventAsync() : arrival;
+                await arrival.WaitAsync(pause, _time, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        // It never fails: the next use of the connection reports the error again.
+        async Task WaitForEventAsync() =>
+            await _group.WaitForEventAsync(cancellationToken).AsTask()
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // False if no event was waiting.
+    private bool TryReadEvent()
+    {
+        try
+        {
+            if (_group.TakeNotification() is not { } notification)
+            {
+                return false;
+            }
+
+            lock (_lock)
+            {
+                Read(notification);
+            }
+
+            _ = _event.Release();
+        }
+        catch (QuorumException e) when (e is not QuorumConnectionClosedException)
+        {
+            // Somebody sent a message that is too long to be one of an election.
+        }
+
+        return true;
+    }
+
+    private void ExtendTerm(Moment allReadAt)
+    {
+        lock (_lock)
+        {
+            if (!_lease.IsDenied && _lease.Facts is { } lease)
+            {
+                _rule.Extend(_time.Now(), allReadAt, lease);
             }
         }
     }
@@ -261,7 +318,6 @@ internal sealed class ElectionMember : IAsyncDisposable
                 _rule.GroupChanged(change, _group.Self!.Value, _time.Now());
                 break;
             case CpgRingChanged ring:
-                _ring = ring.Members;
                 _rule.RingChanged(ring.RingId, ring.Members, _time.Now());
                 break;
             default:
@@ -271,13 +327,14 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private async Task SendLoopAsync(CancellationToken cancellationToken)
     {
+        ClaimObstacle obstacles = new(_name, _group, _pacemaker, ReadRing);
         Task heard = _event.WaitAsync(cancellationToken);
         while (true)
         {
             ElectionMessage? next;
             lock (_lock)
             {
-                (QuorumLease? lease, Moment now) = ReadLeaseAndTime();
+                (QuorumLease? lease, Moment now) = Renew();
                 if (!_rule.IsCandidate && _term is null && now - _candidateUntil > RejoinTimeout)
                 {
                     return;
@@ -286,10 +343,11 @@ internal sealed class ElectionMember : IAsyncDisposable
                 RefuseGrace();
                 next = _rule.Step(now, lease);
                 Publish();
+                _steppedAt = now;
             }
 
             QuorumException? obstacle = next is { Word: ElectionWord.Claim }
-                ? await FindObstacleAsync(cancellationToken).ConfigureAwait(false)
+                ? await obstacles.FindAsync(cancellationToken).ConfigureAwait(false)
                 : null;
             if (next is { } message
                 && (obstacle is not null || !await TrySendAsync(message, cancellationToken).ConfigureAwait(false)))
@@ -301,6 +359,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             }
 
             Report(obstacle ?? _lease.Problem);
+            ReportWait();
             Task tick = Task.Delay(obstacle is null ? Tick : SendTimeout, _time, cancellationToken);
             await (await Task.WhenAny(tick, heard).ConfigureAwait(false)).ConfigureAwait(false);
             heard = heard.IsCompleted ? _event.WaitAsync(cancellationToken) : heard;
@@ -309,10 +368,33 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     // The lease is read before the time. Otherwise a process that is suspended between the two would take a lease of
     // after its stall for the renewal of one that had ended meanwhile, and so go on to lead after another leader.
-    private (QuorumLease? Lease, Moment Now) ReadLeaseAndTime()
+    private (QuorumLease? Lease, Moment Now) Renew()
     {
         QuorumLease? lease = _lease.Current;
-        return (lease, _time.Now());
+        Moment now = _time.Now();
+        _rule.Renew(now, lease);
+        if (_lease.Facts is { } facts)
+        {
+            _rule.Limit(now, facts.Length);
+        }
+
+        return (lease, now);
+    }
+
+    // Why the time of a term has run out, or is about to.
+    private string WhyNotRenewed() =>
+        !IsConnected ? ElectionReasons.Disconnected
+        : _lease.IsInquorate ? ElectionReasons.NotQuorate
+        : _lease.Problem is { } problem ? "this node has no lease. " + problem.Message.TrimEnd('.')
+        : _time.Now() - _steppedAt > LongestStep ? ElectionReasons.Stalled
+        : ElectionReasons.NotRenewed(_durations);
+
+    private NodeList ReadRing()
+    {
+        lock (_lock)
+        {
+            return _rule.Nodes;
+        }
     }
 
     // A grace that cannot fit is refused as soon as the cluster's timeouts are known, or are known to give no lease.
@@ -336,14 +418,14 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         if (!_rule.IsLeading)
         {
-            _term?.Lose();
+            _term?.Lose(WhyNotRenewed());
             _term = null;
         }
         else if (_term is not null)
         {
             if (_rule.HasLowToken || _pacemaker is { Appeared.IsCancellationRequested: true })
             {
-                _term.Lose();
+                _term.Lose(_rule.HasLowToken ? ElectionReasons.LowToken : ElectionReasons.PacemakerAppeared);
             }
         }
         else if (_wanted is not null && _rule.HasLowToken)
@@ -386,44 +468,29 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Why this process may not claim the lead now; null if it may.
-    //
-    // A node that starts is alone at first, and sees no Pacemaker although the others run it. Pacemaker's leader is in
-    // no group while its corosync is gone, and may still work. So Pacemaker itself is looked for before each claim.
-    //
-    // Some processes may still be told to follow Pacemaker. The one that it has chosen joins its own group first,
-    // and then looks whether this one has members. So at least one of the two sees the other. A group can keep members
-    // of a node that has long gone. An answer that comes too late only delays the claim.
-    private async Task<QuorumException?> FindObstacleAsync(CancellationToken cancellationToken)
+    // Reports what is no error: why no term begins, and a candidate with another lease duration.
+    private void ReportWait()
     {
-        IReadOnlyList<CpgMember> leaders;
-        try
+        if (_candidacy is not { } candidacy)
         {
-            if (_pacemaker is not null
-                && await _pacemaker.HasAppearedAsync(_group, cancellationToken).ConfigureAwait(false))
-            {
-                return ElectionLease.Refuse($"Pacemaker runs now, and will choose the leader of '{_name}'");
-            }
-
-            leaders = await _group
-                .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), cancellationToken).ConfigureAwait(false);
-        }
-        catch (QuorumException e) when (e is not QuorumConnectionClosedException)
-        {
-            return e;
+            return;
         }
 
-        NodeList ring;
+        string? reason;
+        (NodeId Node, TimeSpan Duration)? disagreement;
         lock (_lock)
         {
-            ring = _ring;
+            reason = _wanted is null ? null
+                : _lease.IsInquorate ? ElectionReasons.NotQuorate
+                : _rule.WhyWaiting(_lease.Current, _lease.Facts?.ProvedAt, _time.Now());
+            disagreement = _durations.TakeDisagreement();
         }
 
-        return leaders.FirstOrDefault(member => ring.Contains(member.NodeId)) is { ProcessId: not 0 } leader
-            ? ElectionLease.Refuse(
-                $"Pacemaker has chosen the leader of '{_name}', on node {leader.NodeId}, and this process would elect "
-                + "one. Give all processes the same LeaderElectionOptions.Source")
-            : null;
+        candidacy.Waits(reason);
+        if (disagreement is { } other)
+        {
+            candidacy.Warn(ElectionReasons.Disagreement(_name, other.Node, other.Duration, _durations.Own));
+        }
     }
 
     // Each candidacy gets a first report in any case. A problem can be older than the candidacy, and an error that the
@@ -437,54 +504,4 @@ internal sealed class ElectionMember : IAsyncDisposable
             candidacy.Report(problem);
         }
     }
-}
-
-// A term that was won in an election.
-[SuppressMessage("Design", "CA1001", Justification = "Users keep the token. A source without a timer owns nothing.")]
-internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeOffset since, Moment end) : ILeaderTerm
-{
-    private readonly CancellationTokenSource _lost = new();
-    private int _isLost;
-
-    public LeaderSource Source => LeaderSource.Election;
-
-    public ulong Token => token;
-
-    public DateTimeOffset Since => since;
-
-    public TimeSpan? LeastLeft => member.LeastLeft;
-
-    public CancellationToken Lost => _lost.Token;
-
-    public bool IsLost => Volatile.Read(ref _isLost) != 0;
-
-    public bool IsSimulated => member.IsSimulated;
-
-    public SafeHandle? Presence => member.Presence;
-
-    // The last answer of RenewEnd while the term ran.
-    public Moment LastEnd { get; set; } = end;
-
-    public Moment? RenewEnd() => member.RenewEnd(this);
-
-    public void Lose()
-    {
-        if (Interlocked.Exchange(ref _isLost, 1) == 0)
-        {
-            LossSignal.Send(_lost, null);
-        }
-    }
-
-    // A leader leaves the group, so that another process leads at once. If the term had run out, or a new lease came
-    // too late for the work, this process stays a member, and goes first when it can lead again.
-    public ValueTask EndAsync(bool staysCandidate) =>
-        member.EndCandidacy(this, staysCandidate) ? ValueTask.CompletedTask : member.LeaveAsync();
-}
-
-// Why a grace was refused, for callers that add to their user's grace and so have a message of their own. It is the
-// inner exception, because programs and their tests expect exactly an InvalidOperationException.
-internal sealed class ShortTermException(TimeSpan leastLeft)
-    : Exception($"A term may have only {Durations.FormatExact(leastLeft)} left when it is renewed.")
-{
-    public TimeSpan LeastLeft => leastLeft;
 }

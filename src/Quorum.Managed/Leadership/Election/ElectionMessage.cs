@@ -18,16 +18,21 @@ internal enum ElectionWord : byte
     Lead = 3,
 }
 
-// A message to the group of an election: 32 bytes, numbers little-endian.
+// A message to the group of an election: 32 bytes, or 48 if the sender has set a lease duration. Numbers are
+// little-endian.
 //
 // A deployment mixes versions of the program. A later version may add bytes at the end. If it changes what is here, it
 // takes another version number: older members then see a sender that may lead, and wait for it.
 //
-// Number tells the sender's own messages apart. Clock and HighestToken are for ElectionClock.
-internal readonly record struct ElectionMessage(ElectionWord Word, ulong Number, long Clock, long HighestToken)
+// Number tells the sender's own messages apart. Clock and HighestToken are for ElectionClock. Duration: the
+// sender's lease duration, zero for the default. LedRing: the number of the present ring if a leader has had a lease of
+// it, else zero.
+internal readonly record struct ElectionMessage(
+    ElectionWord Word, ulong Number, long Clock, long HighestToken, TimeSpan Duration = default, ulong LedRing = 0)
 {
     public const int Size = 32;
 
+    private const int SizeWithDuration = 48;
     private const byte Version = 1;
 
     // Whatever else is sent to the group does not begin with this.
@@ -46,22 +51,28 @@ internal readonly record struct ElectionMessage(ElectionWord Word, ulong Number,
             return new ElectionMessage(ElectionWord.Unknown, 0, 0, 0);
         }
 
+        bool hasDuration = source.Length >= SizeWithDuration;
+        long ticks = hasDuration ? BinaryPrimitives.ReadInt64LittleEndian(source[32..]) : 0;
         return new ElectionMessage(
             (ElectionWord)source[5],
             BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
             BinaryPrimitives.ReadInt64LittleEndian(source[16..]),
-            BinaryPrimitives.ReadInt64LittleEndian(source[24..]));
+            BinaryPrimitives.ReadInt64LittleEndian(source[24..]),
+            TimeSpan.FromTicks(Math.Clamp(ticks, 0, LeaderElectionOptions.MaxLeaseDuration.Ticks)),
+            hasDuration ? BinaryPrimitives.ReadUInt64LittleEndian(source[40..]) : 0);
     }
 
     public byte[] ToBytes()
     {
-        byte[] bytes = new byte[Size];
+        byte[] bytes = new byte[SizeWithDuration];
         Mark.CopyTo(bytes);
         bytes[4] = Version;
         bytes[5] = (byte)Word;
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8), Number);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), Clock);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), HighestToken);
-        return bytes;
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(32), Duration.Ticks);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(40), LedRing);
+        return Duration == TimeSpan.Zero ? bytes[..Size] : bytes;
     }
 }

@@ -3,7 +3,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // A lease of quorum that no other side of the cluster can have: QuorumAssurance.Leased.
-internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Moment End);
+// OutsideStartedBy: as OutsideLeases has it.
+internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Moment End, Moment? OutsideStartedBy = null);
 
 // Decides when this process leads. It does no I/O, and has no lock, thread or clock: ElectionMember has them.
 //
@@ -17,6 +18,8 @@ internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Momen
 //     longer than Hold. Its claim counts only if no such message, and no other claim, was ordered between that moment
 //     and the claim. So every message that could still hold another leader was sent more than Hold before.
 //
+// A lease duration makes both last longer (Extend), and makes candidates wait as much longer for both.
+//
 // A token is the clock's reading of its claim, and each later message of the same process has a later one. The last two
 // messages of a node that is cut off can have reached nobody else. So a term begins only when enough of them came back:
 // then whoever leads next has read one, and its token is higher, even if it was suspended meanwhile or has another
@@ -24,10 +27,10 @@ internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Momen
 //
 // End is never further away than Longest. When a process has ended, corosync reports that, and the next leader only has
 // to wait that long for writes that are still under way. corosync reports nothing about a process that is suspended.
-internal sealed class ElectionRule(ElectionClock clock)
+internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations)
 {
-    // corosync gives a new ring the highest number that any of its nodes knows, plus this.
-    private const ulong RingStep = 4;
+    // A leader leaves this share of a long lease unused, because clocks run at different rates.
+    private const double Drift = 0.02;
 
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
@@ -66,6 +69,9 @@ internal sealed class ElectionRule(ElectionClock clock)
     private (NodeId Node, uint Process)? _lastLeader;
     private RingId? _ring;
     private NodeList _nodes;
+
+    // A leader has had a lease of the present ring. So no leader is left outside of it, however long its lease was.
+    private bool _isRingLed;
     private ulong _number;
     private bool _mustSend;
     private Moment _sentAt;
@@ -77,6 +83,7 @@ internal sealed class ElectionRule(ElectionClock clock)
 
     // Own messages of the present ring, the claim and later ones, that came back.
     private int _returned;
+    private Moment _heldFrom;
     private Moment _heldUntil;
     private Moment _leasedUntil;
 
@@ -105,6 +112,12 @@ internal sealed class ElectionRule(ElectionClock clock)
     // An earlier leader had a higher fencing token, so stores refuse this process's writes. The term must end cleanly.
     public bool HasLowToken => clock.HighestToken > Token;
 
+    // The members of the ring that was read last.
+    public NodeList Nodes => _nodes;
+
+    // How long another process may lead after its last message.
+    private TimeSpan HoldOfOthers => (durations.Longest > Hold ? durations.Longest : Hold) + Margin;
+
     // What a term has left just before it is renewed, at the least. ofLease: the same of its lease, if that is known.
     public static TimeSpan LeastLeft(TimeSpan? ofLease) => ofLease is { } least && least < MostLeft ? least : MostLeft;
 
@@ -119,14 +132,19 @@ internal sealed class ElectionRule(ElectionClock clock)
     {
         // A leader may have ended just before, in a ring that this node was not in: in the last ring of a node that is
         // new here, or in one that this node has missed while its corosync was stalled.
-        if (ring.Sequence > (_ring?.Sequence ?? 0) + RingStep || nodes.Any(node => !_nodes.Contains(node)))
+        if (ring.Sequence > (_ring?.Sequence ?? 0) + RingWait.RingStep || nodes.Any(node => !_nodes.Contains(node)))
         {
             _goneBefore = now + Longest + Margin;
         }
 
+        durations.RingChanged(nodes, isFirst: _ring is null);
         _ring = ring;
         _nodes = nodes;
+        _isRingLed = false;
         _returned = 0;
+
+        // The change can have lost the message that told the others this process's duration.
+        _mustSend |= durations.Own > TimeSpan.Zero;
     }
 
     public void GroupChanged(CpgGroupChanged change, CpgMember self, Moment now)
@@ -136,6 +154,7 @@ internal sealed class ElectionRule(ElectionClock clock)
             RecordLeft(member, now);
         }
 
+        durations.GroupChanged(change, self);
         _self = KeyOf(self);
         bool isFirst = change.Joined.Any(member => KeyOf(member) == _self);
         // A process that has just joined cannot lead. Others come from another side of the cluster, or were here
@@ -163,6 +182,8 @@ internal sealed class ElectionRule(ElectionClock clock)
 
         clock.Hear(message.Clock, now);
         clock.HearToken(message.HighestToken, now);
+        durations.Hear(sender, message.Duration);
+        _isRingLed |= message.LedRing == _ring?.Sequence && message.Duration >= durations.Longest;
         switch (message.Word)
         {
             case ElectionWord.Idle:
@@ -200,7 +221,7 @@ internal sealed class ElectionRule(ElectionClock clock)
                 GiveUp();
                 break;
             case Phase.Elected
-                when !IsOfRing(lease, now) || now >= _heldUntil || !IsCandidate || clock.HighestToken >= Token:
+                when !MayBeginWith(lease, now) || now >= _heldUntil || !IsCandidate || clock.HighestToken >= Token:
                 GiveUp();
                 break;
             case Phase.Elected
@@ -216,6 +237,7 @@ internal sealed class ElectionRule(ElectionClock clock)
                 break;
         }
 
+        _isRingLed |= IsLeading && IsOfRing(lease, now);
         bool holds = _phase is Phase.Elected or Phase.Leading;
         return _phase != Phase.Claiming && (_mustSend || (holds && now - _sentAt >= HeartbeatInterval))
             ? NextMessage(holds ? ElectionWord.Lead : ElectionWord.Idle, now)
@@ -250,6 +272,43 @@ internal sealed class ElectionRule(ElectionClock clock)
         }
     }
 
+    // Lets the term go on while nothing renews it, up to the lease duration after the last renewal. It does so by one
+    // default length at a time, counted from allReadAt, when no event of the group was waiting to be read. A candidate
+    // that has joined since then waits that long in any case, even if it knows only the default.
+    public void Extend(Moment now, Moment allReadAt, LeaseFacts lease)
+    {
+        Renew(now, null);
+        if (_phase == Phase.Leading && lease.ProvedAt is { } provedAt)
+        {
+            TimeSpan duration = (durations.Shortest * (1 - Drift)) - Margin;
+            _heldUntil = Moment.Later(_heldUntil, Moment.Earlier(_heldFrom + duration, allReadAt + Hold));
+            _leasedUntil = Moment.Later(_leasedUntil, Moment.Earlier(provedAt + duration, allReadAt + lease.Length));
+        }
+    }
+
+    // A term never has more than one lease ahead of it. This changes something only after a reload has shortened that.
+    public void Limit(Moment now, TimeSpan leaseLength) =>
+        _leasedUntil = Moment.Earlier(_leasedUntil, now + leaseLength);
+
+    // Why a lease duration keeps this candidate waiting although it hears no leader; null if it does not.
+    public string? WhyWaiting(QuorumLease? lease, Moment? provedAt, Moment now)
+    {
+        if (_phase != Phase.Idle || !IsOfRing(lease, now))
+        {
+            return null;
+        }
+
+        ((NodeId node, _), Moment until) = _others.Count > 0 ? _others.MaxBy(static other => other.Value.Ticks) : default;
+        if (until <= now)
+        {
+            return MayBeginWith(lease, now) ? null : ElectionReasons.OutsideLeader(durations.Longest);
+        }
+
+        // No message gets through while a ring forms, so the silence counts only up to the last proof.
+        Moment heardAt = until - HoldOfOthers;
+        return provedAt - heardAt > Hold + Margin ? ElectionReasons.SilentLeader(node, durations.Longest) : null;
+    }
+
     // Others may lead from now on. So no work of a term may run, unless the time of the term is over.
     public void GiveUp()
     {
@@ -268,10 +327,15 @@ internal sealed class ElectionRule(ElectionClock clock)
     // Whether the lease is of the ring whose messages and members were read last. It says nothing about others.
     private bool IsOfRing(QuorumLease? lease, Moment now) => lease is { } one && one.Ring == _ring && now < one.End;
 
+    // A lease of quorum begins when the default leases outside of its ring are over. Longer ones must be over too.
+    private bool MayBeginWith(QuorumLease? lease, Moment now) =>
+        IsOfRing(lease, now)
+        && (_isRingLed || lease!.Value.OutsideStartedBy is not { } started || now >= started + durations.Longest);
+
     // Members that were here before can begin earlier than one that has just come.
     private bool IsLeadFree(Moment now, QuorumLease? lease) =>
         now + ToBeElected >= _goneBefore
-        && IsOfRing(lease, now)
+        && MayBeginWith(lease, now)
         && AreOver(_others, static other => other.Node, now, lease!.Value);
 
     private bool MayClaim(Moment now) =>
@@ -279,7 +343,7 @@ internal sealed class ElectionRule(ElectionClock clock)
 
     private void RecordPossibleLeader((NodeId Node, uint Process) member, Moment now)
     {
-        _others[member] = now + Hold + Margin;
+        _others[member] = now + HoldOfOthers;
         _isContested = true;
         if (_phase == Phase.Elected)
         {
@@ -314,7 +378,8 @@ internal sealed class ElectionRule(ElectionClock clock)
         bool counts = sent.Number == message.Number && sent.Ring == _ring;
         if (message.Word == ElectionWord.Lead && counts && now < _heldUntil)
         {
-            _heldUntil = sent.At + Hold;
+            _heldFrom = sent.At;
+            _heldUntil = Moment.Later(_heldUntil, sent.At + Hold);
             _mustSend |= ++_returned < EnoughReturned;
         }
         else if (_phase == Phase.Claiming && message.Number == _claim)
@@ -326,6 +391,7 @@ internal sealed class ElectionRule(ElectionClock clock)
             }
 
             _phase = Phase.Elected;
+            _heldFrom = sent.At;
             _heldUntil = sent.At + Hold;
             _returned = 1;
             _mustSend = true;
@@ -338,6 +404,7 @@ internal sealed class ElectionRule(ElectionClock clock)
         _mustSend = false;
         _lastLeader = word == ElectionWord.Lead ? _self : _lastLeader;
         _sent.Enqueue((++_number, now, _ring));
-        return new ElectionMessage(word, _number, clock.Read(now), clock.HighestToken);
+        ulong ledRing = _isRingLed ? _ring!.Value.Sequence : 0;
+        return new ElectionMessage(word, _number, clock.Read(now), clock.HighestToken, durations.Own, ledRing);
     }
 }

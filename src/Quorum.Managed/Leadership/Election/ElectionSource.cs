@@ -5,6 +5,7 @@ namespace Quorum.Managed;
 internal sealed class ElectionSource(
     string name, LeaderElectionOptions options, TimeProvider time, PacemakerPresence? pacemaker = null) : ILeaderSource
 {
+    private readonly LeaseDurations _durations = new(options.LeaseDuration ?? TimeSpan.Zero);
     private ElectionMember? _member;
     private bool _isMemoryReported;
 
@@ -40,7 +41,7 @@ internal sealed class ElectionSource(
                 }
 
                 _member = await ElectionMember
-                    .JoinAsync(name, options, time, pacemaker, candidacy.Report, cancellationToken)
+                    .JoinAsync(name, options, time, pacemaker, _durations, candidacy.Report, cancellationToken)
                     .ConfigureAwait(false);
                 candidacy.Report(null);
                 ReportMemory(_member.MemoryProblem);

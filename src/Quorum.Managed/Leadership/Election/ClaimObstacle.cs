@@ -1,0 +1,44 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// Keeps a candidate from claiming the lead beside a leader that Pacemaker chooses.
+// pacemaker: null if Pacemaker's presence alone is no obstacle. readRing: the members of the present ring.
+internal sealed class ClaimObstacle(
+    string name, CpgConnection group, PacemakerPresence? pacemaker, Func<NodeList> readRing)
+{
+    // Why this process may not claim the lead now; null if it may.
+    //
+    // A node that starts is alone at first, and sees no Pacemaker although the others run it. Pacemaker's leader is in
+    // no group while its corosync is gone, and may still work. So Pacemaker itself is looked for before each claim.
+    //
+    // Some processes may still be told to follow Pacemaker. The one that it has chosen joins its own group first,
+    // and then looks whether this one has members. So at least one of the two sees the other. A group can keep members
+    // of a node that has long gone. An answer that comes too late only delays the claim.
+    public async Task<QuorumException?> FindAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<CpgMember> leaders;
+        try
+        {
+            if (pacemaker is not null
+                && await pacemaker.HasAppearedAsync(group, cancellationToken).ConfigureAwait(false))
+            {
+                return ElectionLease.Refuse($"Pacemaker runs now, and will choose the leader of '{name}'");
+            }
+
+            leaders = await group
+                .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorumException e) when (e is not QuorumConnectionClosedException)
+        {
+            return e;
+        }
+
+        NodeList ring = readRing();
+        return leaders.FirstOrDefault(member => ring.Contains(member.NodeId)) is { ProcessId: not 0 } leader
+            ? ElectionLease.Refuse(
+                $"Pacemaker has chosen the leader of '{name}', on node {leader.NodeId}, and this process would elect "
+                + "one. Give all processes the same LeaderElectionOptions.Source (--leader-source)")
+            : null;
+    }
+}

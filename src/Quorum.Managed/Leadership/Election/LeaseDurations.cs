@@ -1,0 +1,76 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// The lease durations of this process and of the candidates that it has met. A leader uses the shortest, and a
+// candidate waits for the longest, so processes that disagree still exclude each other. Zero stands for the default.
+//
+// It outlives a connection, because a candidate that was lost with its node may still run on the other side. It does no
+// I/O and has no lock.
+internal sealed class LeaseDurations(TimeSpan own)
+{
+    // Null for a candidate that has said nothing yet. It may be of a version that knows only the default.
+    private readonly Dictionary<(NodeId Node, uint Process), TimeSpan?> _others = [];
+    private readonly Queue<(NodeId Node, TimeSpan Duration)> _disagreements = [];
+    private HashSet<(NodeId Node, uint Process)> _members = [];
+
+    public TimeSpan Own => own;
+
+    public TimeSpan Shortest => Shorter is { } other ? other.Duration ?? TimeSpan.Zero : own;
+
+    public TimeSpan Longest => _others.Values.Max() is { } longest && longest > own ? longest : own;
+
+    // The candidate whose duration a leader must use in place of its own; null if there is none.
+    public (NodeId Node, TimeSpan? Duration)? Shorter =>
+        _others.Count > 0
+        && _others.MinBy(static other => other.Value ?? TimeSpan.Zero) is var (candidate, duration)
+        && (duration ?? TimeSpan.Zero) < own
+            ? (candidate.Node, duration)
+            : null;
+
+    public void GroupChanged(CpgGroupChanged change, CpgMember self)
+    {
+        foreach (CpgMember ended in change.Left.Where(static one => one.Reason is CpgReason.Leave or CpgReason.ProcessDown))
+        {
+            _ = _others.Remove(KeyOf(ended));
+        }
+
+        _members = [.. change.Members.Select(KeyOf).Where(member => member != KeyOf(self))];
+        foreach ((NodeId Node, uint Process) member in _members)
+        {
+            _ = _others.TryAdd(member, null);
+        }
+    }
+
+    // corosync reports a ring after the changes of the group. So a candidate has ended if its node is back without it.
+    // isFirst: of this connection, whose first list of members can have dead ones on nodes that have long gone.
+    public void RingChanged(NodeList nodes, bool isFirst)
+    {
+        foreach (((NodeId Node, uint Process) other, TimeSpan? duration) in _others)
+        {
+            if (nodes.Contains(other.Node) ? !_members.Contains(other) : isFirst && duration is null)
+            {
+                _ = _others.Remove(other);
+            }
+        }
+    }
+
+    // A process can send to a group without being a member. It is no candidate then.
+    public void Hear(CpgMember sender, TimeSpan duration)
+    {
+        if (_others.TryGetValue(KeyOf(sender), out TimeSpan? known) && known != duration)
+        {
+            _others[KeyOf(sender)] = duration;
+            if (known is null && duration != own)
+            {
+                _disagreements.Enqueue((sender.NodeId, duration));
+            }
+        }
+    }
+
+    // Returns each candidate with another duration once; null if there is no new one.
+    public (NodeId Node, TimeSpan Duration)? TakeDisagreement() =>
+        _disagreements.Count > 0 ? _disagreements.Dequeue() : null;
+
+    private static (NodeId Node, uint Process) KeyOf(CpgMember member) => (member.NodeId, member.ProcessId);
+}

@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Testing.Tests;
+
+// How long an elected term lasts, and what its process says when the term ends.
+public sealed class ElectedTermTests : SimulatorFixture
+{
+    private static readonly TimeSpan Duration = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    [Test]
+    public async Task Long_term_outlasts_the_lease_of_a_monitor_in_the_same_process()
+    {
+        await using QuorumMonitor monitor = new(new() { Connection = At(1), Assurance = QuorumAssurance.Leased }, Time);
+        monitor.Start();
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the lease");
+        await using LeaderElection election = Create(1, Duration);
+        SharedTerm term = await LeadAsync(election);
+
+        LoseMessages();
+        await TickUntilAsync(() => monitor.Current.UnknownReason == QuorumUnknownReason.LeaseExpired);
+        Assert.That(term.RenewEnd() > Time.Now(), term.Term.EndReason);
+        term.Leave();
+    }
+
+    [Test]
+    public async Task Long_term_ends_soon_when_corosync_says_no()
+    {
+        await using LeaderElection election = Create(1, Duration);
+        SharedTerm term = await LeadAsync(election);
+        Moment cut = Time.Now();
+
+        Nodes.Cluster.Partition([1]);
+        await TickUntilAsync(() => term.IsLost);
+        term.Leave();
+        Assert.That(term.Term.EndReason, Does.Contain("not quorate"));
+        Assert.That(Time.Now() - cut, Is.LessThan(Duration / 2));
+    }
+
+    [Test]
+    public async Task Term_whose_messages_are_lost_names_the_option()
+    {
+        await using LeaderElection election = Create(1, null);
+        SharedTerm term = await LeadAsync(election);
+
+        LoseMessages();
+        await TickUntilAsync(() => term.IsLost);
+        term.Leave();
+        Assert.That(term.Term.EndReason, Does.Contain("not renewed in time").And.Contain("--lease-duration"));
+    }
+
+    [Test]
+    public async Task Term_of_a_suspended_process_says_that_and_not_the_option()
+    {
+        await using LeaderElection election = Create(1, Duration);
+        SharedTerm term = await LeadAsync(election);
+
+        Time.Jump(TimeSpan.FromMinutes(1));
+        _ = term.RenewEnd();
+        term.Leave();
+        Assert.That(term.Term.EndReason, Does.Contain("suspended").And.Not.Contain("--lease-duration"));
+    }
+
+    [Test]
+    public async Task Candidate_of_an_older_version_is_logged_with_its_node_and_both_values()
+    {
+        ConcurrentQueue<string> warnings = [];
+        await using LeaderElection election = Create(1, Duration);
+        election.Warned += warnings.Enqueue;
+        SharedTerm term = await LeadAsync(election);
+
+        await using CpgConnection older = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await older.SendAsync(new ElectionMessage(ElectionWord.Idle, 1, 1, 0).ToBytes());
+        await Wait.UntilAsync(() => !warnings.IsEmpty, "the warning");
+        term.Leave();
+        Assert.That(warnings.Single(), Does.Contain("node 2 has the default").And.Contain("600 s"));
+    }
+
+    [Test]
+    public async Task Election_leads_on_a_fake_clock([Values(2000, 2026, 2300)] int year)
+    {
+        FakeTimeProvider clock = new(new DateTimeOffset(year, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        await using LeaderElection election = new(Name, new() { Connection = At(1) }, clock);
+        Task<bool> run = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask);
+        await Wait.UntilAsync(
+            () =>
+            {
+                clock.Advance(Tick);
+                return run.IsCompleted;
+            },
+            "the work of the leader");
+        Assert.That(await run, Is.True);
+    }
+
+    [Test]
+    public async Task Election_says_that_corosync_is_too_old_if_it_lacks_model_v1()
+    {
+        using RawOldDaemon daemon = new(is2x: false);
+        daemon.Say(true, 9, 1, 2, 3);
+        await using ElectionLease lease = new(PatientOptions.At(daemon.Endpoint), new MonitorClock());
+        await Wait.UntilAsync(() => lease.Problem?.Message.Contains("Upgrade it to 3.1.6") == true, "the reason");
+    }
+
+    private LeaderElection Create(uint node, TimeSpan? duration) =>
+        new(Name, new() { Connection = At(node), LeaseDuration = duration }, Time);
+
+    private void LoseMessages() => Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+
+    private async Task<SharedTerm> LeadAsync(LeaderElection election)
+    {
+        Task<SharedTerm> entering = election.EnterTermAsync(null, CancellationToken.None);
+        await TickUntilAsync(() => entering.IsCompleted);
+        return await entering;
+    }
+
+    // The clock waits for the election's next step, so a busy machine does not look like a suspension.
+    private Task TickUntilAsync(Func<bool> condition) => Wait.UntilAsync(
+        () =>
+        {
+            Time.Advance(Time.IsArmed(Tick, Tick) ? Tick : Tick / 100);
+            return condition();
+        },
+        "what the test waits for");
+}

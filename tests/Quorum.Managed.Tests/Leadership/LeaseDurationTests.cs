@@ -1,0 +1,184 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Tests;
+
+// One candidate with a lease duration, beside others that agree or not. Times are in seconds. A default lease lasts 4.
+public sealed class LeaseDurationTests
+{
+    private static readonly TimeSpan Length = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
+    private static readonly NodeList Two = LeaseScene.Nodes(1, 2);
+    private static readonly CpgMember Self = new(new NodeId(1), 10, CpgReason.Join);
+    private static readonly CpgMember Second = new(new NodeId(2), 20, CpgReason.Join);
+    private static readonly CpgMember Third = new(new NodeId(3), 30, CpgReason.Join);
+
+    private LeaseDurations _durations = null!;
+    private ElectionRule _rule = null!;
+    private QuorumLease _lease;
+    private Moment _now;
+
+    [TestCase(0, 0, 4)]
+    [TestCase(1, 1, 4)]
+    [TestCase(15, 15, 15)]
+    [TestCase(600, 600, 600)]
+    [TestCase(15, 30, 15)]
+    [TestCase(30, 15, 15)]
+    [TestCase(15, 0, 4, Description = "an older version")]
+    [TestCase(15, null, 4, Description = "a candidate that has not answered")]
+    public void Leader_that_hears_nothing_leads_for_the_shortest_duration(int own, int? other, int lasts)
+    {
+        Join(own);
+        Meet(Third, other);
+        _ = UntilLeading();
+        Assert.That(UntilLapsed(), Is.InRange(lasts * 0.95, lasts));
+    }
+
+    // That candidate can still form a majority with the second node.
+    [TestCase(CpgReason.NodeDown, false, 4)]
+    [TestCase(CpgReason.NodeDown, true, 15)]
+    [TestCase(CpgReason.ProcessDown, false, 15)]
+    [TestCase(CpgReason.Leave, false, 15)]
+    public void Shorter_duration_counts_until_its_process_has_surely_ended(CpgReason reason, bool isBack, int lasts)
+    {
+        Join(15);
+        Meet(Third, 0);
+        Leave(Third, reason);
+        Form(Two);
+        Form(isBack ? LeaseScene.All : Two);
+        _ = UntilLeading();
+        Assert.That(UntilLapsed(), Is.InRange(lasts * 0.95, lasts));
+    }
+
+    [Test]
+    public void Leader_gives_up_its_long_lease_when_a_candidate_with_the_default_joins()
+    {
+        Join(15);
+        _ = UntilLeading();
+        Step(isRenewed: true);
+        Meet(Third, 0);
+        Assert.That(UntilLapsed(), Is.LessThanOrEqualTo(4));
+    }
+
+    // A candidate with the default may have joined and begun meanwhile.
+    [Test]
+    public void Leader_that_was_suspended_does_not_go_on_by_its_long_lease()
+    {
+        Join(15);
+        _ = UntilLeading();
+        _now += TimeSpan.FromSeconds(6);
+        Step(isRenewed: true);
+        Assert.That(_rule.IsLeading, Is.False);
+    }
+
+    [Test]
+    public void Term_ends_within_the_new_length_when_a_reload_shortens_the_lease()
+    {
+        Join(0);
+        _ = UntilLeading();
+        _rule.Limit(_now, TimeSpan.FromSeconds(1));
+        Assert.That(_rule.End(_now) - _now, Is.EqualTo(TimeSpan.FromSeconds(1)));
+    }
+
+    [TestCase(15, 15, true)]
+    [TestCase(15, 15, false)]
+    [TestCase(0, 25, true)]
+    [TestCase(0, 25, false)]
+    [TestCase(25, 0, true)]
+    public void Candidate_waits_for_the_longest_duration_and_says_so(int own, int ofLeader, bool isCutOff)
+    {
+        Join(own);
+        Meet(Third, ofLeader, ElectionWord.Lead);
+        if (isCutOff)
+        {
+            Leave(Third, CpgReason.NodeDown);
+            Form(Two);
+        }
+
+        _now += TimeSpan.FromSeconds(6);
+        Step(isRenewed: true);
+        int longest = Math.Max(own, ofLeader);
+        Assert.That(
+            _rule.WhyWaiting(_lease, _now, _now),
+            Does.Contain($"{longest} s").And.Contain(isCutOff ? "missing node" : "node 3"));
+        Assert.That(6 + UntilLeading(), Is.InRange(longest, longest + 1));
+    }
+
+    [TestCase(true, 0)]
+    [TestCase(false, 12)]
+    public void Handover_does_not_wait_for_a_missing_node_once_the_ring_has_had_a_leader(bool hasLed, int waits)
+    {
+        Join(15);
+        ulong before = _lease.Ring.Sequence;
+        Form(Two);
+        _now += TimeSpan.FromSeconds(3);
+        Meet(Second, 15, ElectionWord.Lead, hasLed ? _lease.Ring.Sequence : before);
+        Leave(Second, CpgReason.Leave);
+        Assert.That(UntilLeading(), Is.InRange(waits, waits + 0.5));
+    }
+
+    [TestCase(0)]
+    [TestCase(-1)]
+    [TestCase(601)]
+    public void Duration_outside_of_its_range_is_refused_with_the_range(int seconds) => Assert.That(
+        new LeaderElectionOptions { LeaseDuration = TimeSpan.FromSeconds(seconds) }.Validate,
+        Throws.InstanceOf<ArgumentOutOfRangeException>().With.Message.Contains("ten minutes"));
+
+    [Test]
+    public void Duration_is_refused_if_Pacemaker_chooses() => Assert.That(
+        new LeaderElectionOptions { LeaseDuration = Length, Source = LeaderSource.Pacemaker }.Validate,
+        Throws.ArgumentException.With.Message.Contains("Pacemaker"));
+
+    private void Join(int duration)
+    {
+        (_now, _lease) = (new Moment(TimeSpan.TicksPerHour), default);
+        _durations = new LeaseDurations(TimeSpan.FromSeconds(duration));
+        _rule = new ElectionRule(ElectionClock.Begin(DateTimeOffset.UnixEpoch, _now), _durations) { IsCandidate = true };
+        _rule.GroupChanged(new CpgGroupChanged([Self], [Self], []), Self, _now);
+        Form(LeaseScene.All);
+    }
+
+    private void Form(NodeList nodes)
+    {
+        RingId ring = new(new NodeId(1), _lease.Ring.Sequence + 4);
+        _lease = new QuorumLease(ring, nodes, _now, nodes == LeaseScene.All ? null : _now);
+        _rule.RingChanged(ring, nodes, _now);
+    }
+
+    private void Meet(CpgMember other, int? duration, ElectionWord word = ElectionWord.Idle, ulong ledRing = 0)
+    {
+        _rule.GroupChanged(new CpgGroupChanged([Self, other], [other], []), Self, _now);
+        if (duration is { } seconds)
+        {
+            _rule.Read(other, new ElectionMessage(word, 1, 1, 0, TimeSpan.FromSeconds(seconds), ledRing), _now);
+        }
+    }
+
+    private void Leave(CpgMember other, CpgReason reason) =>
+        _rule.GroupChanged(new CpgGroupChanged([Self], [], [other with { Reason = reason }]), Self, _now);
+
+    private double UntilLeading() => Until(isLeading: true);
+
+    private double UntilLapsed() => Until(isLeading: false);
+
+    private double Until(bool isLeading)
+    {
+        Moment from = _now;
+        while (_rule.IsLeading != isLeading && _now - from < TimeSpan.FromHours(1))
+        {
+            _now += Tick;
+            Step(isRenewed: isLeading);
+        }
+
+        return (_now - from).TotalSeconds;
+    }
+
+    private void Step(bool isRenewed)
+    {
+        _lease = isRenewed ? _lease with { End = _now + Length } : _lease;
+        _rule.Extend(_now, _now, new LeaseFacts(Length, _lease.End - Length, null));
+        if (_rule.Step(_now, _now < _lease.End ? _lease : null) is { } message && isRenewed)
+        {
+            _rule.Read(Self, message, _now);
+        }
+    }
+}
