@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Tests;
 
-/// <summary>A case that <see cref="ElectionWorld"/> meets too seldom.</summary>
+/// <summary>A case that the simulation meets too seldom.</summary>
 public sealed class ElectionRuleTests
 {
     private static readonly RingId Ring = new(new NodeId(1), 4);

@@ -103,6 +103,19 @@ public sealed class LeaseDurationTests
         Assert.That(6 + UntilLeading(), Is.InRange(longest, longest + 1));
     }
 
+    // The leader may have come back and renewed its lease in a later ring, of which this process has not heard.
+    [Test]
+    public void Candidate_whose_ring_breaks_just_before_the_end_of_its_wait_does_not_lead()
+    {
+        Join(15);
+        Form(Two);
+        for (Moment formed = _now; _now - formed < TimeSpan.FromSeconds(20); _now += Tick)
+        {
+            Step(isRenewed: _now - formed < TimeSpan.FromSeconds(15));
+            Assert.That(_rule.IsLeading, Is.False);
+        }
+    }
+
     [TestCase(true, 0)]
     [TestCase(false, 12)]
     public void Handover_does_not_wait_for_a_missing_node_once_the_ring_has_had_a_leader(bool hasLed, int waits)
@@ -114,6 +127,15 @@ public sealed class LeaseDurationTests
         Meet(Second, 15, ElectionWord.Lead, hasLed ? _lease.Ring.Sequence : before);
         Leave(Second, CpgReason.Leave);
         Assert.That(UntilLeading(), Is.InRange(waits, waits + 0.5));
+    }
+
+    [Test]
+    public void Only_a_duration_below_the_default_gets_a_warning_and_only_once([Values(0, 1, 15)] int own)
+    {
+        Join(own);
+        Meet(Third, own);
+        Assert.That(_durations.TakeWarning("billing", Length), own == 1 ? Does.Contain("at least 4 s") : Is.Null);
+        Assert.That(_durations.TakeWarning("billing", Length), Is.Null);
     }
 
     [TestCase(0)]

@@ -262,19 +262,15 @@ public sealed class NodeLeaseTests
         Assert.That(scene.Now.UnknownReason, Is.EqualTo(reason));
     }
 
-    // A candidate of the ring before may still begin during the wait.
     [Test]
-    public void Proof_extends_an_elections_lease_only_after_the_wait_but_however_late_it_is()
+    public void Proof_of_a_majority_extends_an_elections_lease_however_late_it_is([Values] bool isMajority)
     {
         LeaseScene scene = LeaseScene.Quorately();
-        Moment? before = scene.Evaluator.Facts.Lease?.ProvedAt;
-        scene.Tell(LeaseScene.Nodes(1, 2), left: LeaseScene.Nodes(3));
-        scene.Prove(scene.Ring);
-        Moment sent = scene.Time.Now();
-        Assert.That(scene.Evaluator.Facts.Lease?.ProvedAt, Is.EqualTo(before).And.Not.EqualTo(sent));
-
+        scene.Tell(isMajority ? LeaseScene.Nodes(1, 2) : LeaseScene.Nodes(1));
+        RingProof proof = new(scene.Ring, scene.Time.Now());
         scene.Pass(10_000, hasToken: false);
-        Assert.That(scene.Evaluator.Facts.Lease?.ProvedAt, Is.EqualTo(sent));
+        scene.Evaluator.ProofRead(new ProofResult(proof, null));
+        Assert.That(scene.Evaluator.Facts.Lease?.ProvedAt == proof.Start, Is.EqualTo(isMajority));
     }
 
     // Ring 9 has just been proved.

@@ -468,7 +468,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Reports what is no error: why no term begins, and a candidate with another lease duration.
+    // Reports what is no error: why no term begins, and a lease duration that should be corrected.
     private void ReportWait()
     {
         if (_candidacy is not { } candidacy)
@@ -477,19 +477,19 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
 
         string? reason;
-        (NodeId Node, TimeSpan Duration)? disagreement;
+        string? warning;
         lock (_lock)
         {
             reason = _wanted is null ? null
                 : _lease.IsInquorate ? ElectionReasons.NotQuorate
                 : _rule.WhyWaiting(_lease.Current, _lease.Facts?.ProvedAt, _time.Now());
-            disagreement = _durations.TakeDisagreement();
+            warning = _durations.TakeWarning(_name, _lease.Facts?.Length);
         }
 
         candidacy.Waits(reason);
-        if (disagreement is { } other)
+        if (warning is not null)
         {
-            candidacy.Warn(ElectionReasons.Disagreement(_name, other.Node, other.Duration, _durations.Own));
+            candidacy.Warn(warning);
         }
     }
 

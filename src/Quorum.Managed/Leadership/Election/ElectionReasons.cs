@@ -40,7 +40,11 @@ internal static class ElectionReasons
         $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait ends "
         + "after that time, or with that process";
 
-    // A whole sentence, for Candidacy.Warn.
+    // The warnings are whole sentences, for Candidacy.Warn.
+    public static string BelowDefault(string election, TimeSpan own, TimeSpan byDefault) =>
+        $"The {Option} of '{election}' is {TextOf(own)}, but a lease lasts at least {TextOf(byDefault)} at the timeouts "
+        + "of this cluster. Raise the value, or remove it.";
+
     public static string Disagreement(string election, NodeId node, TimeSpan other, TimeSpan own) =>
         $"The candidates for '{election}' disagree about {Option}: one on node {node} has {TextOf(other)}, and this "
         + $"process has {TextOf(own)}. Until all have the same, the leader uses the shortest, and candidates wait for "

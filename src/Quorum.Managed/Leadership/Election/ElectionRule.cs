@@ -327,7 +327,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // Whether the lease is of the ring whose messages and members were read last. It says nothing about others.
     private bool IsOfRing(QuorumLease? lease, Moment now) => lease is { } one && one.Ring == _ring && now < one.End;
 
-    // A lease of quorum begins when the default leases outside of its ring are over. Longer ones must be over too.
+    // A lease of quorum begins when the default leases outside of its ring are over. Longer ones must be over too,
+    // and before the claim: its confirmation then shows that no later ring has renewed them.
     private bool MayBeginWith(QuorumLease? lease, Moment now) =>
         IsOfRing(lease, now)
         && (_isRingLed || lease!.Value.OutsideStartedBy is not { } started || now >= started + durations.Longest);

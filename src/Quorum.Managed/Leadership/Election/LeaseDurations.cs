@@ -13,6 +13,7 @@ internal sealed class LeaseDurations(TimeSpan own)
     private readonly Dictionary<(NodeId Node, uint Process), TimeSpan?> _others = [];
     private readonly Queue<(NodeId Node, TimeSpan Duration)> _disagreements = [];
     private HashSet<(NodeId Node, uint Process)> _members = [];
+    private bool _hasWarnedOfDefault;
 
     public TimeSpan Own => own;
 
@@ -68,9 +69,19 @@ internal sealed class LeaseDurations(TimeSpan own)
         }
     }
 
-    // Returns each candidate with another duration once; null if there is no new one.
-    public (NodeId Node, TimeSpan Duration)? TakeDisagreement() =>
-        _disagreements.Count > 0 ? _disagreements.Dequeue() : null;
+    // Returns each warning once; null if there is no new one. byDefault: the default lease, if that is known.
+    public string? TakeWarning(string election, TimeSpan? byDefault)
+    {
+        if (own > TimeSpan.Zero && own < byDefault && !_hasWarnedOfDefault)
+        {
+            _hasWarnedOfDefault = true;
+            return ElectionReasons.BelowDefault(election, own, byDefault.Value);
+        }
+
+        return _disagreements.TryDequeue(out (NodeId Node, TimeSpan Duration) other)
+            ? ElectionReasons.Disagreement(election, other.Node, other.Duration, own)
+            : null;
+    }
 
     private static (NodeId Node, uint Process) KeyOf(CpgMember member) => (member.NodeId, member.ProcessId);
 }

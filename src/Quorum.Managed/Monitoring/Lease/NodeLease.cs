@@ -134,11 +134,11 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         if (_proof is { } proof && proof.Ring.Sequence == ringSequence && _hasStatistics && DaemonRefusal is null)
         {
             End = Moment.Later(End, proof.Start + _timing.Lease);
-            _provedAt = IsWaiting ? _provedAt : proof.Start;
+            _provedAt = proof.Start;
         }
     }
 }
 
 // What an election needs to give its leader a longer lease than the monitor's. Length: of the monitor's lease.
-// ProvedAt: the start of the newest proof in an exclusive ring whose wait is over, however old; null if there is none.
+// ProvedAt: the start of the newest proof in a quorate and exclusive ring, however old; null if there is none.
 internal readonly record struct LeaseFacts(TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside);
