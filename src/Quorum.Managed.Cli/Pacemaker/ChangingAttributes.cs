@@ -10,6 +10,9 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
 
     public IReadOnlyList<string> Names { get; } = Placement.Sorted(nodesByName.Keys);
 
+    // Those that count only because no node has them.
+    public IReadOnlyList<string> Unset { get; private init; } = [];
+
     // All nodes on which one of them can change.
     public string[] Nodes => Placement.Sorted(nodesByName.Values.SelectMany(static nodes => nodes));
 
@@ -24,14 +27,17 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
                 .Except(leaving, same),
         ];
         ServiceChange[] acting = [.. changes.Where(static change => change.IsNoticeable)];
-        Dictionary<string, string[]?> calls = acting.Select(static change => change.Service.Agent).Distinct(same)
+        Dictionary<string, string[]?> calls = pacemaker.Services.Select(static one => one.Agent).Distinct(same)
             .ToDictionary(static agent => agent, AttributeCallsOf, same);
 
         // An attribute can also appear where it is not yet, if an agent that may set attributes runs there.
         string[] reached = Placement.Sorted(
             acting.Where(change => calls[change.Service.Agent] is not []).SelectMany(static one => one.After.Nodes));
         ILookup<string?, string> setters =
-            cib.Descendants("primitive").ToLookup(AttributeSetBy, static one => one.Text("id"), same);
+            cib.Descendants("primitive").ToLookup(one => AttributeSetBy(cib, one), static one => one.Text("id"), same);
+        HashSet<string> keepers = [.. setters.Where(static one => one.Key is not null).SelectMany(static ids => ids)];
+        bool maySetAny = acting.Any(one => calls[one.Service.Agent] is not [] && !keepers.Contains(one.Service.Name));
+        List<string> unset = [];
         Dictionary<string, string[]> nodesByName = new(same);
         foreach (string name in Cib.Constraints(cib).SelectMany(one => UsedBy(cib, one)).Distinct(same))
         {
@@ -41,14 +47,16 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
             }
         }
 
-        return new ChangingAttributes(cib, nodesByName);
+        return new ChangingAttributes(cib, nodesByName) { Unset = unset };
+
+        bool Sets(string agent, string name) => calls[agent]?.Contains(name, same) == true;
 
         IEnumerable<string> NodesOf(string name)
         {
             // Pacemaker's own attributes describe the node, except the one that marks the coordinator.
-            if (name is ['#', ..] and not "#is_dc")
+            if (name is ['#', ..])
             {
-                return [];
+                return name is "#is_dc" ? staying : [];
             }
 
             if (setters.Contains(name))
@@ -59,6 +67,13 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
             string[] transient = NodesWith(cib.Elements("status").Elements("node_state"), name);
             string[] permanent = NodesWith(cib.Elements("configuration").Elements("nodes").Elements("node"), name);
 
+            // It is an administrator's switch, unless there is an agent that may set it.
+            if (permanent.Length == 0 && transient.Length == 0 && !calls.Keys.Any(agent => Sets(agent, name)))
+            {
+                unset.Add(name);
+                return maySetAny ? staying : [];
+            }
+
             // No node that stays has it yet, so nothing shows where it belongs.
             if (permanent.Length == 0 && !transient.Intersect(staying, same).Any())
             {
@@ -66,18 +81,15 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
             }
 
             // Administrators set permanent attributes, such as a node's site. Few agents do.
-            return transient.Length > 0 || calls.Values.Any(words => words?.Contains(name, same) == true)
+            return transient.Length > 0 || acting.Any(change => Sets(change.Service.Agent, name))
                 ? [.. transient, .. permanent, .. reached]
                 : [];
         }
     }
 
     // The rules of a location constraint. A rule can stand for one that is defined elsewhere.
-    public static IEnumerable<XElement> RulesOf(XElement cib, XElement parent) => parent.Elements("rule")
-        .Select(rule => rule.Attribute("id-ref") is { } reference
-            ? cib.Descendants("rule").FirstOrDefault(one => one.Has("id", reference.Value))
-            : rule)
-        .OfType<XElement>();
+    public static IEnumerable<XElement> RulesOf(XElement cib, XElement parent) =>
+        parent.Elements("rule").Select(rule => Cib.Resolve(cib, rule));
 
     // The comparisons with node attributes in a rule and in the rules inside of it.
     public static IEnumerable<XElement> ExpressionsOf(XElement cib, XElement rule)
@@ -104,28 +116,35 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
     public IReadOnlyList<string> NamesFor(PacemakerService service)
     {
         IEnumerable<string> used = Cib.Constraints(cib)
-            .Where(constraint => service.IsNamed(constraint.Text("rsc")))
+            .Where(constraint => service.IsNamed(constraint.Text("rsc"))
+                || service.Ids.Any(id => constraint.Has("rsc-pattern", PlainConstraints.PatternFor(id))))
             .SelectMany(constraint => UsedBy(cib, constraint));
         return Names.Intersect(used, StringComparer.Ordinal).ToArray() is [_, ..] own ? own : Names;
     }
 
-    private static IEnumerable<string> UsedBy(XElement cib, XElement constraint) => RulesOf(cib, constraint)
+    public static IEnumerable<string> UsedBy(XElement cib, XElement constraint) => RulesOf(cib, constraint)
         .SelectMany(rule => ExpressionsOf(cib, rule))
         .Select(static expression => expression.Text("attribute"))
         .Concat(ValuesUsedBy(cib, constraint));
 
     // These agents exist to keep one attribute, on the node that they run on. Null for other agents.
-    private static string? AttributeSetBy(XElement primitive)
+    private static string? AttributeSetBy(XElement cib, XElement primitive)
     {
-        string? defaultName = primitive.Text("type") switch
+        XElement template = primitive.Attribute("template") is { } id
+            ? cib.Descendants("template").FirstOrDefault(one => one.Has("id", id.Value), primitive)
+            : primitive;
+        string? defaultName = template.Text("type") switch
         {
             "ping" or "pingd" => "pingd",
             "attribute" => "opa-" + primitive.Text("id"),
             "ifspeed" => "ifspeed",
-            "ethmonitor" => "ethmonitor-" + Cib.ValueOf(primitive, "instance_attributes", "interface"),
+            "ethmonitor" => "ethmonitor-" + Parameter("interface"),
             _ => null,
         };
-        return defaultName is null ? null : Cib.ValueOf(primitive, "instance_attributes", "name") ?? defaultName;
+        return defaultName is null ? null : Parameter("name") ?? defaultName;
+
+        string? Parameter(string name) =>
+            Cib.ValueOf(primitive, "instance_attributes", name) ?? Cib.ValueOf(template, "instance_attributes", name);
     }
 
     private static IEnumerable<string> NodesWithActions(ServiceChange change)
@@ -137,12 +156,14 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
 
     private static string[] NodesWith(IEnumerable<XElement> nodes, string name) =>
     [
-        .. nodes.Where(node => node.Descendants("instance_attributes").Elements("nvpair")
-            .Any(pair => pair.Has("name", name))).Select(static node => node.Text("uname")),
+        .. from node in nodes
+           where node.Elements("transient_attributes").Append(node)
+               .Any(owner => Cib.ValueOf(owner, "instance_attributes", name) is not null)
+           select node.Text("uname"),
     ];
 
-    // The words of the lines in which the agent's script calls a tool that sets attributes. Null if the agent has no
-    // script that can be read. agent: ocf:PROVIDER:TYPE.
+    // The words of the lines in which the agent's script calls a tool that sets attributes, also as $CRM_ATTR. Null if
+    // the agent has no script that can be read. agent: ocf:PROVIDER:TYPE.
     private static string[]? AttributeCallsOf(string agent)
     {
         if (agent.Split(':', StringSplitOptions.RemoveEmptyEntries) is not ["ocf", var provider, var type])
@@ -155,7 +176,7 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
             return
             [
                 .. File.ReadLines(Path.Join(Agents, provider, type))
-                    .Where(static line => line.Contains("crm_attribute", StringComparison.OrdinalIgnoreCase)
+                    .Where(static line => line.Contains("crm_attr", StringComparison.OrdinalIgnoreCase)
                         || line.Contains("attrd_updater", StringComparison.OrdinalIgnoreCase))
                     .SelectMany(static line => line.Split(' ', '\t', '"', '\'', '=', ';')),
             ];

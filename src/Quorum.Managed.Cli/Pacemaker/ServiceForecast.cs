@@ -11,6 +11,9 @@ internal abstract record ServiceForecast
     public sealed record Made(IReadOnlyList<ServiceMove> Moves, IReadOnlyList<UncertainService> Uncertain, int Running)
         : ServiceForecast
     {
+        // As ChangingAttributes has it.
+        public IReadOnlyList<string> Unset { get; init; } = [];
+
         // Whether any service continues; null if that is not known. Constraints, capacities or shutdown-lock can keep
         // all services away from nodes that look usable.
         public bool? AnyContinues =>
@@ -86,7 +89,12 @@ internal sealed record ServiceMove(string Service, IReadOnlyList<string> To, boo
 // A service whose place depends on node attributes that the move can change. MayStop: with some values it runs nowhere.
 internal sealed record UncertainService(string Service, IReadOnlyList<string> Attributes, bool RunsNow, bool MayStop)
 {
-    public string Text => $"has no known place: that depends on {Describe(Attributes)}";
+    // If the attributes are not known: the id of the constraint whose form is not understood.
+    public string? Constraint { get; init; }
+
+    public string Text => Constraint is null
+        ? $"has no known place: that depends on {Describe(Attributes)}"
+        : $"has no known place: that may depend on the constraint {Constraint}";
 
     public static string Describe(IReadOnlyList<string> attributes) =>
         (attributes.Count == 1 ? "the node attribute " : "the node attributes ") + string.Join(", ", attributes);

@@ -44,6 +44,18 @@ internal sealed class ServiceForecaster(PacemakerView pacemaker, string[] leavin
                     + "large cluster a longer --timeout.");
         }
 
+        if (new PlainConstraints(cib).Rewrite() is { } constraint)
+        {
+            IEnumerable<UncertainService> changing =
+                from change in changes
+                where change.IsNoticeable
+                select new UncertainService(change.Service.Name, [], change.Before.Nodes.Length > 0, change.IsStranded)
+                {
+                    Constraint = constraint,
+                };
+            return new ServiceForecast.Made([], [.. changing], running);
+        }
+
         ChangingAttributes attributes = ChangingAttributes.Find(cib, pacemaker, changes, leaving);
         if (await FindUncertainAsync(scheduler, cib, attributes, changes) is not { } uncertain)
         {
@@ -54,7 +66,7 @@ internal sealed class ServiceForecaster(PacemakerView pacemaker, string[] leavin
 
         IEnumerable<ServiceMove> moves = ServicePlan.MovesOf(changes)
             .ExceptBy(uncertain.Select(static one => one.Service), static move => move.Service, StringComparer.Ordinal);
-        return new ServiceForecast.Made([.. moves], uncertain, running);
+        return new ServiceForecast.Made([.. moves], uncertain, running) { Unset = attributes.Unset };
     }
 
     private static ServiceForecast.Missing NoPlan(string text) => new(NoForecast.NoPlan, text);

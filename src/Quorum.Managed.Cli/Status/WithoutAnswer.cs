@@ -105,8 +105,15 @@ internal sealed record WithoutAnswer(
         {
             string who = Uncertain is [var one] ? one.Service : $"{Uncertain.Count} services";
             string[] attributes = Placement.Sorted(Uncertain.SelectMany(static service => service.Attributes));
-            yield return $"Where {who} will run is not known: an agent can change "
-                + $"{UncertainService.Describe(attributes)} during the move.";
+            yield return $"Where {who} will run is not known: " + (Uncertain[0].Constraint is { } constraint
+                ? $"the constraint {constraint} has a form that this command does not understand."
+                : $"an agent can change {UncertainService.Describe(attributes)} during the move.");
+            if (((ServiceForecast.Made)Services).Unset.Intersect(attributes, StringComparer.Ordinal).ToArray()
+                is [_, ..] unset)
+            {
+                yield return $"No node has {UncertainService.Describe(unset)}. If no agent sets such an attribute, "
+                    + "give one node a permanent value for it that changes no rule's result.";
+            }
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Xml.Linq;
 
 namespace Quorum.Managed.Programs;
@@ -7,6 +8,9 @@ namespace Quorum.Managed.Programs;
 // Source: the schemas in /usr/share/pacemaker.
 internal static class Cib
 {
+    // The score that INFINITY stands for. A higher one means the same.
+    public const int Infinity = 1_000_000;
+
     // Empty if the element lacks the attribute.
     public static string Text(this XElement element, string attribute) => element.Attribute(attribute)?.Value ?? "";
 
@@ -16,9 +20,38 @@ internal static class Cib
     // root: the whole CIB, or the result of a query that includes the constraints.
     public static IEnumerable<XElement> Constraints(XElement root) => root.DescendantsAndSelf("constraints").Elements();
 
-    // The value of a resource's parameter or option, or null. set: instance_attributes or meta_attributes.
-    public static string? ValueOf(XElement resource, string set, string name) =>
-        resource.Elements(set).Elements("nvpair").FirstOrDefault(pair => pair.Has("name", name))?.Text("value");
+    // Null if the attribute is missing or is no score.
+    public static double? Score(this XElement element) => element.Text("score").Trim() switch
+    {
+        "INFINITY" or "+INFINITY" => Infinity,
+        "-INFINITY" => -Infinity,
+        var text => Number(text),
+    };
+
+    public static double? Number(string? text) =>
+        double.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out double number) ? number : null;
+
+    // Null if the attribute is missing or is no boolean.
+    public static bool? Flag(this XElement element, string attribute) =>
+        element.Text(attribute).ToLowerInvariant() switch
+        {
+            "true" or "yes" or "y" or "on" or "1" => true,
+            "false" or "no" or "n" or "off" or "0" => false,
+            _ => null,
+        };
+
+    // With id-ref, an element stands for one that is defined elsewhere. Any other element stands for itself.
+    public static XElement Resolve(XElement root, XElement element) => element.Attribute("id-ref") is { } reference
+        ? root.Descendants(element.Name).FirstOrDefault(one => one.Has("id", reference.Value), element)
+        : element;
+
+    // The children with this name, or what they stand for.
+    public static IEnumerable<XElement> Children(this XElement parent, string name) =>
+        parent.Elements(name).Select(static child => Resolve(child.Ancestors().Last(), child));
+
+    // The value of a parameter, an option or a node's attribute, or null. set: instance_attributes or meta_attributes.
+    public static string? ValueOf(XElement owner, string set, string name) => owner.Children(set)
+        .SelectMany(static one => one.Children("nvpair")).FirstOrDefault(pair => pair.Has("name", name))?.Text("value");
 
     public static XElement Element(string name, string id, params object[] content) =>
         new(name, new XAttribute("id", id), content);

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Quorum.Managed.Programs;
 
-// A resource, group, clone, bundle or tag in a constraint. IsPromoted: the constraint is about its promoted role.
+// A resource, group, clone, bundle, template or tag in a constraint. IsPromoted: it is about the promoted role.
 internal readonly record struct ResourceRole(string Id, bool IsPromoted);
 
 // Reads from the constraints what a resource cannot run without.
@@ -13,30 +13,32 @@ internal static class ServiceDependencies
     public static IEnumerable<(ResourceRole Dependent, ResourceRole Needed)> Of(XElement constraint) =>
         constraint.Name.LocalName switch
         {
-            "rsc_order" when constraint.Text("kind") is "" or "Mandatory" && constraint.Text("score") is not "0" =>
-                OfOrder(constraint),
-            "rsc_colocation" when constraint.Text("score") is "INFINITY" or "+INFINITY" => OfColocation(constraint),
+            "rsc_order" => OfOrder(constraint),
+            "rsc_colocation" => OfColocation(constraint),
             _ => [],
         };
 
     // The resources that need the ticket of this rsc_ticket.
     public static IEnumerable<ResourceRole> OfTicket(XElement constraint) => constraint.Attribute("rsc") is null
-        ? constraint.Elements("resource_set").SelectMany(MembersOf)
+        ? constraint.Children("resource_set").SelectMany(MembersOf)
         : [new ResourceRole(constraint.Text("rsc"), IsPromoted(constraint.Text("rsc-role")))];
 
     private static IEnumerable<(ResourceRole, ResourceRole)> OfOrder(XElement order)
     {
+        // Older configurations have a score in place of the kind.
+        bool isMandatory = IsMandatory(order) ?? order.Score() is null or > 0;
         if (order.Attribute("first") is null)
         {
-            XElement[] sets = [.. order.Elements("resource_set")];
-            return sets.All(static set => IsStart(set.Text("action")) && set.Text("require-all") is not "false")
-                ? OfSets(sets)
+            XElement[] sets = [.. order.Children("resource_set")];
+            return sets.Append(order).All(static one => IsStart(one.Text("action")) && one.Flag("require-all") != false)
+                ? sets.Where(set => IsMandatory(set) ?? isMandatory).SelectMany(Inside)
+                    .Concat(isMandatory ? Between(sets) : [])
                 : [];
         }
 
         string first = order.Text("first-action");
         string then = order.Attribute("then-action")?.Value ?? first;
-        return IsStart(first) && IsStart(then)
+        return isMandatory && IsStart(first) && IsStart(then)
             ? [(new(order.Text("then"), IsPromoted(then)), new(order.Text("first"), IsPromoted(first)))]
             : [];
     }
@@ -46,24 +48,32 @@ internal static class ServiceDependencies
     {
         ResourceRole dependent = new(colocation.Text("rsc"), IsPromoted(colocation.Text("rsc-role")));
         ResourceRole needed = new(colocation.Text("with-rsc"), IsPromoted(colocation.Text("with-rsc-role")));
-        return dependent.Id.Length > 0
-            ? [(dependent, needed)]
-            : OfSets([.. colocation.Elements("resource_set").Reverse()]);
+        bool isMandatory = colocation.Score() >= Cib.Infinity;
+        if (dependent.Id.Length > 0)
+        {
+            return isMandatory ? [(dependent, needed)] : [];
+        }
+
+        XElement[] sets = [.. colocation.Children("resource_set").Reverse()];
+        return sets.Where(set => (set.Score() ?? colocation.Score()) >= Cib.Infinity && !set.Has("ordering", "listed"))
+            .SelectMany(Inside)
+            .Concat(isMandatory ? Between(sets) : []);
     }
 
-    // Each set needs the set before it. In a sequential set, each member needs the member before it.
-    private static IEnumerable<(ResourceRole, ResourceRole)> OfSets(XElement[] sets)
-    {
-        IEnumerable<(ResourceRole, ResourceRole)> inside = sets
-            .Where(static set => set.Text("sequential") is not "false")
-            .SelectMany(static set => MembersOf(set).Skip(1).Zip(MembersOf(set)));
-        IEnumerable<(ResourceRole, ResourceRole)> between =
-            from pair in sets.Skip(1).Zip(sets)
-            from dependent in MembersOf(pair.First)
-            from needed in MembersOf(pair.Second)
-            select (dependent, needed);
-        return inside.Concat(between);
-    }
+    // In a sequential set, each member needs the member before it.
+    private static IEnumerable<(ResourceRole, ResourceRole)> Inside(XElement set) =>
+        set.Flag("sequential") == false ? [] : MembersOf(set).Skip(1).Zip(MembersOf(set));
+
+    // Each set needs the set before it.
+    private static IEnumerable<(ResourceRole, ResourceRole)> Between(XElement[] sets) =>
+        from pair in sets.Skip(1).Zip(sets)
+        from dependent in MembersOf(pair.First)
+        from needed in MembersOf(pair.Second)
+        select (dependent, needed);
+
+    // Null if the order or its set names no kind.
+    private static bool? IsMandatory(XElement element) =>
+        element.Attribute("kind") is { } kind ? kind.Value is "Mandatory" : null;
 
     private static IEnumerable<ResourceRole> MembersOf(XElement set) => set.Elements("resource_ref").Select(member =>
         new ResourceRole(member.Text("id"), IsPromoted(set.Text("role")) || IsPromoted(set.Text("action"))));

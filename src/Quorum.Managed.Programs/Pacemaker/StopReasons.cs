@@ -10,12 +10,13 @@ internal sealed record StopReason(string Text, bool IsIntended);
 internal sealed class StopReasons
 {
     private const string Query = "/cib/configuration/constraints | /cib/configuration/tags | /cib/status/tickets | "
-        + "/cib/configuration/resources/clone[meta_attributes/nvpair[@name='promoted-max' or @name='master-max']]";
+        + "/cib/configuration/resources/*[self::clone or self::master or descendant-or-self::primitive[@template]]";
 
     private readonly PacemakerView _view;
     private readonly XElement _cib;
     private readonly ILookup<string, PacemakerService> _servicesById;
     private readonly ILookup<string, string> _idsByTag;
+    private readonly ILookup<string, string> _idsByTemplate;
     private readonly ILookup<string, string> _constraintByRule;
     private readonly Dictionary<string, StopReason> _reasons = new(StringComparer.Ordinal);
 
@@ -30,6 +31,8 @@ internal sealed class StopReasons
             .ToLookup(static one => one.id, static one => one.service, StringComparer.Ordinal);
         _idsByTag = cib.Descendants("obj_ref")
             .ToLookup(static one => one.Parent!.Text("id"), static one => one.Text("id"), StringComparer.Ordinal);
+        _idsByTemplate = cib.Descendants("primitive").Attributes("template")
+            .ToLookup(static one => one.Value, static one => one.Parent!.Text("id"), StringComparer.Ordinal);
         _constraintByRule = Cib.Constraints(cib).Elements("rule")
             .ToLookup(static rule => rule.Text("id"), static rule => rule.Parent!.Text("id"), StringComparer.Ordinal);
         _waiting = (
@@ -96,9 +99,9 @@ internal sealed class StopReasons
             }
         }
 
-        foreach (XElement clone in _cib.Descendants("clone").Where(static clone =>
-            (Cib.ValueOf(clone, "meta_attributes", "promoted-max")
-                ?? Cib.ValueOf(clone, "meta_attributes", "master-max")) is "0"))
+        foreach (XElement clone in _cib.Descendants("clone").Concat(_cib.Descendants("master")).Where(static clone =>
+            Cib.Number(Cib.ValueOf(clone, "meta_attributes", "promoted-max")
+                ?? Cib.ValueOf(clone, "meta_attributes", "master-max")) is 0))
         {
             Explain(HeldBack(new(clone.Text("id"), IsPromoted: true)), new("has promoted-max=0", true));
         }
@@ -151,11 +154,9 @@ internal sealed class StopReasons
     private string? TicketState(string ticket)
     {
         XElement? state = _cib.Descendants("ticket_state").FirstOrDefault(one => one.Has("id", ticket));
-        return state is null || !IsTrue(state.Text("granted")) ? "is not granted here"
-            : IsTrue(state.Text("standby")) ? "is in standby"
+        return state?.Flag("granted") != true ? "is not granted here"
+            : state.Flag("standby") == true ? "is in standby"
             : null;
-
-        static bool IsTrue(string value) => value.ToLowerInvariant() is "true" or "yes" or "y" or "on" or "1";
     }
 
     // Null unless the service is banned from every node that could run it.
@@ -190,7 +191,9 @@ internal sealed class StopReasons
         ServicesOf(role.Id).Where(service => IsIdle(service) && service.IsStopped != role.IsPromoted);
 
     private IEnumerable<PacemakerService> ServicesOf(string id) =>
-        _idsByTag[id].Prepend(id).SelectMany(one => _servicesById[one]);
+        _idsByTag[id].Prepend(id)
+            .SelectMany(one => _idsByTemplate[one].Prepend(one))
+            .SelectMany(one => _servicesById[one]);
 }
 
 // A location constraint that keeps a resource away from a node now, or only keeps it from being promoted there.

@@ -67,6 +67,10 @@ public sealed record ClusterView
     // Null when the configuration is missing.
     internal bool? IsEncrypted { get; init; }
 
+    // Members that run under another id than corosync.conf gives them. A reload changes the node list, but not the id
+    // of a running corosync. Such a machine is in the view twice: as a member without a name, and as an absent node.
+    internal NodeList RenumberedMembers { get; init; }
+
     // Why no yes of this cluster can be relied upon: it has more votes than corosync counts. Normally null.
     internal string? TooManyVotes =>
         ConfiguredVotes is { IsCountable: false } configured ? ConfiguredVotes.TooMany(configured.MostVotes)
@@ -147,8 +151,8 @@ public sealed record ClusterNode
     /// <summary>The links to it; <see langword="null"/> when they are missing.</summary>
     public IReadOnlyList<CfgLink>? Links { get; init; }
 
-    // The kernel says that no interface has the local node's addresses, or that no route leads to an absent node's.
-    internal bool HasUnusableAddresses { get; init; }
+    // For an absent node: why no link to it can work, if this machine's kernel knows a reason.
+    internal LinkFault? LinkFault { get; init; }
 }
 
 /// <summary>Whether a node of a <see cref="ClusterView"/> is a member.</summary>

@@ -111,24 +111,26 @@ public sealed class ClusterViewReader : IAsyncDisposable
             ConfiguredVotes = configuration.Value?.Votes,
             VoteSettings = configuration.Value?.Settings,
             IsEncrypted = configuration.Value?.IsEncrypted,
-            Nodes = links.Value is { IsInOurNetwork: true } found ? CheckAddresses(all, found) : all,
+            RenumberedMembers = configuration.Value is { HasAllIds: true, Nodes: var listed } && all.Any(IsAbsent)
+                ? [.. nodes.Where(id => !listed.ContainsKey(id))]
+                : [],
+            Nodes = links.Value is { IsInOurNetwork: true } found && all.Any(IsAbsent)
+                ? CheckAddresses(all, found)
+                : all,
             Parts = [quorum.Part, votes.Part, configuration.Part, links.Part],
         };
     }
 
+    private static bool IsAbsent(ClusterNode node) => node.State == ClusterNodeState.Absent;
+
     // If a node is absent, the reason can be on this machine.
     private static ClusterNode[] CheckAddresses(ClusterNode[] nodes, NodeLinks links)
     {
-        return Array.Exists(nodes, IsAbsent) ? [.. nodes.Select(Check)] : nodes;
+        LocalNetwork network = new();
+        return [.. nodes.Select(node => IsAbsent(node) ? node with { LinkFault = FaultOf(node.Id) } : node)];
 
-        static bool IsAbsent(ClusterNode node) => node.State == ClusterNodeState.Absent;
-
-        ClusterNode Check(ClusterNode node) => node with
-        {
-            HasUnusableAddresses = (node.IsLocal || IsAbsent(node))
-                && links.Addresses.GetValueOrDefault(node.Id) is [_, ..] addresses
-                && addresses.All(address => LocalNetwork.IsUnusable(address, isOwn: node.IsLocal)),
-        };
+        LinkFault? FaultOf(NodeId other) => network.FaultOf(
+            links.Addresses.GetValueOrDefault(links.LocalNode, []), links.Addresses.GetValueOrDefault(other, []));
     }
 
     // Waits for both even if one fails, so that no connection is still in use when the next caller has its turn.

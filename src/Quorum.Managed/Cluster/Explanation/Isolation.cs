@@ -9,7 +9,8 @@ internal static class Isolation
     // The reason and a warning, or null if no reason is visible.
     public static string? Of(ClusterView view)
     {
-        if (view.Nodes.FirstOrDefault(static node => node.IsLocal) is not { } local)
+        if (view.RenumberedMembers.Count > 0
+            || view.Nodes.FirstOrDefault(static node => node.IsLocal) is not { } local)
         {
             return null;
         }
@@ -31,14 +32,21 @@ internal static class Isolation
                 ? $"This node's address is {own[0]}, which no other node can reach: {CheckAddress}"
             : other.All(own.Contains) || (other.All(IPAddress.IsLoopback) && !own.Any(IPAddress.IsLoopback))
                 ? $"The address of {name} is {other[0]} here, which is this machine: {CheckAddress}"
-            : local.HasUnusableAddresses
-                ? $"This node's address is {own[0]}, but no interface has that address: see 'ip address'."
-            : absent.HasUnusableAddresses
-                ? $"This node has no route to {name} at {other[0]}: see 'ip link' and 'ip route'."
+            : absent.LinkFault is { } fault ? Describe(fault, name)
             : view is { Quorate: false, Transport: "knet" } && absent.IsReachable == true
                 ? $"{name} answers on its link, but is no member: compare corosync.conf and the logs of both nodes."
             : null;
     }
+
+    private static string Describe(LinkFault fault, string absent) => fault.Kind switch
+    {
+        LinkFaultKind.NoAddress =>
+            $"This node's address is {fault.Address}, but no interface has that address: see 'ip address'.",
+        LinkFaultKind.InterfaceDown =>
+            $"This node's address {fault.Address} is on {fault.Interface}, which is down or has no carrier: check the "
+            + "cable, and see 'ip link'.",
+        _ => $"This node has no route to {absent} at {fault.Address}: see 'ip link' and 'ip route'.",
+    };
 
     private static IPAddress[] AddressesOf(ClusterNode node) =>
     [
