@@ -5,25 +5,37 @@ namespace Quorum.Managed;
 // The notices that one connection to a board has brought and that still count, and the leader that follows from them.
 // corosync reports nothing about a process that hangs, so its notice has to end by its age, or by the word of another
 // process on its node. Thread-safe.
+//
+// A long lifetime is for the forming of a ring, when no message is delivered. A leader that hangs loses its term much
+// earlier. To tell the two apart, this process sends probes to the board: if they come back, the leader could speak too.
 internal sealed class HeardNotices : IDisposable
 {
+    // After a new ring, a probe can overtake the leader's notice.
+    private const int EnoughProbes = 3;
+
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan ProbePause = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private readonly List<Heard> _heard = [];
     private readonly string _election;
-    private readonly NodeId _here;
+    private readonly CpgMember _self;
     private readonly TimeProvider _time;
     private readonly Action<LeaderInfo?> _publish;
+    private readonly Action _probe;
     private readonly ITimer _expiry;
     private IReadOnlyDictionary<NodeId, ConfiguredNode> _nodes = new Dictionary<NodeId, ConfiguredNode>();
     private LeaderInfo? _leader;
 
-    // publish: gets each change. It is called under the lock, which keeps the changes in order, and must not block.
-    public HeardNotices(string election, NodeId here, TimeProvider time, Action<LeaderInfo?> publish)
+    // publish: gets each change. probe: sends any message to the board. Both are called under the lock, which keeps the
+    // changes in order, and must not block.
+    public HeardNotices(string election, CpgMember self, TimeProvider time, Action<LeaderInfo?> publish, Action probe)
     {
         _election = election;
-        _here = here;
+        _self = self;
         _time = time;
         _publish = publish;
+        _probe = probe;
         _expiry = time.CreateTimer(
             _ => Update(static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -32,12 +44,28 @@ internal sealed class HeardNotices : IDisposable
 
     public void Forget(IReadOnlyList<CpgMember> left) => Update(() => _heard.RemoveAll(one => left.Any(one.IsFrom)));
 
+    // A change of the ring can lose a probe or a notice.
+    public void RingChanged() => Update(() => _heard.ForEach(one =>
+    {
+        one.ReturnedProbes = 0;
+        one.NextProbe ??= _time.Now() + ProbePause;
+    }));
+
     public void Read(CpgMessage message) => Update(() =>
     {
         _ = _heard.RemoveAll(one => one.IsFrom(message.Sender));
+        if (AreSame(message.Sender, _self))
+        {
+            foreach (Heard silent in _heard.Where(static one => one.NextProbe is null))
+            {
+                silent.ReturnedProbes++;
+                silent.NextProbe = _time.Now() + ProbePause;
+            }
+        }
+
         if (Notice.TryRead(message.Data.Span) is { } notice)
         {
-            _heard.Add(new Heard(message.Sender, notice, _time.Now() + notice.Lifetime));
+            _heard.Add(new Heard(message.Sender, notice, _time.Now()));
         }
         else if (Notice.ReadRevoked(message.Data.Span) is { } revoked)
         {
@@ -54,21 +82,30 @@ internal sealed class HeardNotices : IDisposable
         _expiry.Dispose();
     }
 
+    private static bool AreSame(CpgMember one, CpgMember other) =>
+        one.NodeId == other.NodeId && one.ProcessId == other.ProcessId;
+
     private void Update(Action change)
     {
         lock (_lock)
         {
             change();
             Moment now = _time.Now();
-            _ = _heard.RemoveAll(one => one.End <= now);
-            Heard? best = _heard.MaxBy(static one => (one.Notice.Token, one.Notice.Value is not null));
-            if (best?.End - now is { } left)
+            _ = _heard.RemoveAll(one => one.End <= now || one.ReturnedProbes >= EnoughProbes);
+            foreach (Heard silent in _heard.Where(one => one.Due <= now))
+            {
+                silent.NextProbe = null;
+                _probe();
+            }
+
+            if (_heard.Min(one => one.Due - now) is { } left)
             {
                 // Timers round down to milliseconds.
                 _ = _expiry.Change(
                     TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
             }
 
+            Heard? best = _heard.MaxBy(static one => (one.Notice.Token, one.Notice.Value is not null));
             LeaderInfo? leader = best is null ? null : InfoOf(best.Sender.NodeId, best.Notice);
             if (leader != _leader)
             {
@@ -81,13 +118,23 @@ internal sealed class HeardNotices : IDisposable
     private LeaderInfo InfoOf(NodeId node, Notice notice) => new(_election, node, notice.Source)
     {
         NodeName = _nodes.GetValueOrDefault(node)?.Name,
-        IsThisNode = node == _here,
+        IsThisNode = node == _self.NodeId,
         Since = notice.Since,
         Value = notice.Value,
     };
 
-    private sealed record Heard(CpgMember Sender, Notice Notice, Moment? End)
+    private sealed record Heard(CpgMember Sender, Notice Notice, Moment At)
     {
-        public bool IsFrom(CpgMember member) => member.NodeId == Sender.NodeId && member.ProcessId == Sender.ProcessId;
+        public Moment? End => At + Notice.Lifetime;
+
+        // Null while a probe is under way.
+        public Moment? NextProbe { get; set; } = At + LongestSilence;
+
+        public int ReturnedProbes { get; set; }
+
+        // When to send a probe or to end the notice. A notice that ends soon anyway is not worth probes.
+        public Moment? Due => NextProbe + (ProbePause * (EnoughProbes - ReturnedProbes)) < End ? NextProbe : End;
+
+        public bool IsFrom(CpgMember member) => AreSame(member, Sender);
     }
 }

@@ -153,6 +153,18 @@ public sealed class ProblemTests
     }
 
     [Test]
+    public async Task Member_whose_id_a_reload_has_changed_is_not_taken_for_absent()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.SetKey("nodelist.node.1.nodeid", CmapValue.Of(12u));
+        simulator.Cluster.Kill(3);
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
+        Assert.That(view.Explain().Text, Does.Contain("not in the node list").And.Contain("restarted"));
+        Assert.That(view.Explain().Without([new NodeId(12)]).StaysQuorate, Is.Null);
+        Assert.That(ClusterProblems.Of(view, null).Single().Text, Does.EndWith("corosync.conf: 2."));
+    }
+
+    [Test]
     public void Many_problems_do_not_flood_the_screen()
     {
         PacemakerView view = RecordedCluster.ViewOf("healthy");

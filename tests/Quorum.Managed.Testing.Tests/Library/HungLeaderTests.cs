@@ -35,17 +35,29 @@ public sealed class HungLeaderTests : SimulatorFixture
         Term term = new(Second * seconds);
         await using LeaderElection leader = await LeadAsync(term);
 
+        // No message is delivered, as while a ring forms.
+        Drops = static (service, _) => service == "cpg";
         Time.Advance(Second * seconds);
         Assert.That(_observer.Leader, Is.Not.Null);
         Time.Advance(Second * 5);
         Assert.That(_observer.Leader, Is.Null);
         await Wait.UntilAsync(() => changes.ToArray() is [.., { Source: LeaderSource.Election }, null], "the event");
 
+        Drops = null;
         for (int round = 0; round < 3; round++)
         {
             await _leaderTime.PassUntilAsync(Second, () => _observer.Leader is not null, "a repeated notice");
             await Time.PassUntilAsync(Second * seconds, () => _observer.Leader is null, "its end");
         }
+    }
+
+    [Test]
+    public async Task Long_lease_does_not_keep_a_hung_leader_named_while_messages_are_delivered()
+    {
+        await using CpgConnection hung = await JoinAsync(2, ElectionGroups.Board(Name));
+        await hung.SendAsync("source=Election\ntoken=7\nsince=1\nlifetime=2000000000\n\n"u8.ToArray());
+        await Wait.UntilAsync(() => _observer.Leader is not null, "the leader");
+        await PassUntilAsync(() => _observer.Leader is null, "the end of the leader");
     }
 
     [Test]

@@ -1,9 +1,13 @@
 using System.Text;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
 public sealed class NoticeTests
 {
+    private static readonly CpgMember Self = new(new(3), 30);
+
     [Test]
     public void Notice_is_read_as_it_was_written()
     {
@@ -29,10 +33,53 @@ public sealed class NoticeTests
     public void Revoked_key_ends_only_what_rested_on_it(LeaderSource source, uint node, uint token, bool stays)
     {
         LeaderInfo? leader = null;
-        using HeardNotices heard = new("billing", new(3), TimeProvider.System, news => leader = news);
+        using HeardNotices heard = new("billing", Self, TimeProvider.System, news => leader = news, Assert.Fail);
         heard.Read(new(new(new(node), 10), Notice.ToBytes(new(source, token, DateTimeOffset.UnixEpoch, null))));
         heard.Read(new(new(new(1), 11), Notice.ToBytes(null, revoked: 7)));
         Assert.That(leader is not null, Is.EqualTo(stays));
+    }
+
+    [TestCase("hangs", 7, 10, 3)]
+    [TestCase("hangs, and a new ring loses the probe", 7, 12, 4)]
+    [TestCase("waits for a ring", 599, 600, 1)]
+    [TestCase("waits for ring after ring", 599, 600, 60)]
+    [TestCase("speaks", 1000, 1000, 0)]
+    public void Leader_with_a_long_lease_is_named_until_messages_pass_without_it(
+        string story, int leastSeconds, int mostSeconds, int mostProbes)
+    {
+        SuspendableTimeProvider time = new();
+        LeaderInfo? leader = null;
+        (int sent, int answered, int seconds) = (0, 0, 0);
+        using HeardNotices heard = new("billing", Self, time, news => leader = news, () => sent++);
+        Notice notice = new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null) { Lifetime = new(0, 10, 0) };
+        CpgMessage message = new(new(new(1), 10), Notice.ToBytes(notice));
+        for (heard.Read(message); leader is not null && seconds < 1000; seconds++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            switch (story)
+            {
+                case "speaks" when seconds % 3 == 0:
+                    heard.Read(message);
+                    break;
+                case "hangs, and a new ring loses the probe" when (sent, answered) == (1, 0):
+                    answered++;
+                    heard.RingChanged();
+                    break;
+                case "waits for ring after ring" when seconds % 10 == 9:
+                    heard.Read(new(Self, Notice.ToBytes(null)));
+                    heard.RingChanged();
+                    break;
+                case "hangs" or "hangs, and a new ring loses the probe" when answered < sent:
+                    answered++;
+                    heard.Read(new(Self, Notice.ToBytes(null)));
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        Assert.That(seconds, Is.InRange(leastSeconds, mostSeconds));
+        Assert.That(sent, Is.AtMost(mostProbes));
     }
 
     // Anybody whom corosync admits can send them.
