@@ -19,9 +19,6 @@ internal sealed record ClusterConfiguration(
     // Whether corosync.conf has the messages between the nodes encrypted. Null unless it was asked for.
     public bool? IsEncrypted { get; init; }
 
-    // False if the node list leaves an id to corosync. Such a node is missing from Nodes.
-    public bool HasAllIds { get; init; }
-
     // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
     private const int MostKeys = 65_536;
 
@@ -59,10 +56,7 @@ internal sealed record ClusterConfiguration(
                 ? byPosition.GetValueOrDefault((int)own)?.Id
                 : null,
             nodes,
-            await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken).ConfigureAwait(false))
-        {
-            HasAllIds = byPosition.Values.All(static node => node.Id is not null),
-        };
+            await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken).ConfigureAwait(false));
 
         ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
 

@@ -111,7 +111,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
             ConfiguredVotes = configuration.Value?.Votes,
             VoteSettings = configuration.Value?.Settings,
             IsEncrypted = configuration.Value?.IsEncrypted,
-            RenumberedMembers = configuration.Value is { HasAllIds: true, Nodes: var listed } && all.Any(IsAbsent)
+            RenumberedMembers = configuration.Value is { Nodes: var listed } && all.Any(IsAbsent)
                 ? [.. nodes.Where(id => !listed.ContainsKey(id))]
                 : [],
             Nodes = links.Value is { IsInOurNetwork: true } found && all.Any(IsAbsent)

@@ -8,6 +8,7 @@ public sealed class AloneNodeTests : CorosyncFixture
 {
     // Two links for corosync, and a third network. The other end of each cable is in the same namespace.
     private const string Machine = """
+        echo 0 >/proc/sys/net/ipv6/conf/default/disable_ipv6
         ip link set lo up
         for n in 0 1 2; do
             ip link add net$n type veth peer name plug$n; ip link set plug$n up; ip link set net$n up
@@ -46,7 +47,7 @@ public sealed class AloneNodeTests : CorosyncFixture
     {
         using PrivateNetwork network = new();
         await using NodeProcess setUp =
-            NodeProcess.Start(["nsenter", "--net=" + network.Path, "sh", "-ec", Machine + change]);
+            NodeProcess.Start(["nsenter", "--net=" + network.Path, "sh", "-ec", Machine + change], [], true);
         CommandResult result = await setUp.WaitAsync(Wait.Bound);
         Assert.That(result.ExitCode, Is.Zero, result.Error);
 
