@@ -41,7 +41,14 @@ internal sealed partial class Checker
         Require(
             _notified.Remove(monitor) || !now.IsQuorate || !now.IsChanging || last.IsChanging,
             $"{client.Process} says that it is changing, and corosync has reported nothing");
-        Require(!Says(now.Error, "stalled for 0.0 s"), $"{client.Process} does not say how long corosync has stalled");
+        if (Says(now.Error, "stalled for") && now.Error?.Message != last.Error?.Message)
+        {
+            client.Tracker!.NamedStallAt = Now;
+            Require(
+                !Says(now.Error, "for 0.0 s") || client.Tracker.Daemon.ClearedAt is not null,
+                $"{client.Process} does not say how long corosync has stalled");
+        }
+
         client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null }
             ? client.SilentSince ?? Now
             : null;

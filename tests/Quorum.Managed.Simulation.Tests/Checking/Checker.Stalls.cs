@@ -51,7 +51,8 @@ internal sealed partial class Checker
     private TimeSpan? TimeToJudge(Client client, Daemon daemon, Moment since)
     {
         if (daemon.LastStall is not var (woke, _) || world.HasHadBursts || IsStallUndated(daemon)
-            || client.Process.Machine.Suspended > TimeSpan.Zero || daemon.CmapRefusedUntil is not null)
+            || client.Process.Machine.Suspended > TimeSpan.Zero || daemon.CmapRefusedUntil is not null
+            || daemon.ClearedAt > woke)
         {
             return null;
         }

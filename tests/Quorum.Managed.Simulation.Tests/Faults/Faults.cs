@@ -348,10 +348,17 @@ internal sealed class Faults(World world)
                 Cluster.ReloadedAt = Scheduler.Now;
                 Cluster.Disturb();
                 return $"a reload sets the token timeout to {Story.Of(setup.Reloaded.Token)}";
-            case Fault.StatisticsCleared when node.Daemon is { Runs: true, Totem.Counters.Tokens: > 0 } daemon:
-                daemon.Totem.Counters = new Counters();
-                Cluster.Disturb();
-                return $"the statistics of {node} are cleared";
+            case Fault.StatisticsCleared when node.Daemon is { Runs: true } daemon:
+                bool all = Chance.OneIn(4);
+                daemon.ClearStatistics(all);
+
+                // Only a monitor that doubts its daemon may lose time by it.
+                if (daemon.HasStalled || node.Machine.Suspended > TimeSpan.Zero)
+                {
+                    Cluster.Disturb();
+                }
+
+                return $"{(all ? "all" : "the totem")} statistics of {node} are cleared";
             case Fault.VotesChanged when node.Daemon is { IsSteady: true, Votes.IsQuorate: false } daemon
                 && setup.PacemakerStart is null && setup.Configuration.Option != VoteOption.Device:
                 foreach (Daemon mate in daemon.RingMates.Where(static mate => mate.IsSteady))

@@ -36,7 +36,7 @@ internal sealed partial class Plot
             .. Times(4, true, WithoutCmapAsync),
             .. Times(5, setup.PacemakerStart == TimeSpan.Zero, GarbledAsync),
             .. Times(3, setup.HasSecondMonitors || (setup.HasSettleTimes && isLive), OversleptAsync),
-            .. Times(3, hasSides && setup.HasLeases, ClearedAsync),
+            .. Times(5, hasSides && setup.HasLeases, ClearedAsync),
             .. Times(7, isLive, NoRecordAsync),
             .. Times(4, elects, StuckAsync),
             .. Times(3, elects && Timing.Consensus > TimeSpan.FromSeconds(4), SpeechlessAsync),

@@ -55,11 +55,20 @@ internal sealed partial class Plot
         await Scheduler.Sleep(Glance * 90);
     }
 
-    // An administrator clears the statistics of all nodes while they lose a node.
+    // A node swallows the token, and then goes. Meanwhile an administrator clears the statistics of all nodes, once or
+    // twice: at any time, at a step of the next ring, or between two keys of a reading.
     private async Task ClearedAsync()
     {
-        faults.Apply(Fault.DaemonDies, Victim(), Timing.Exclusion * 1.5);
-        await Scheduler.Sleep(Chance.UpTo(Timing.Exclusion));
-        Array.ForEach(Cluster.Nodes, node => faults.Apply(Fault.StatisticsCleared, node, default));
+        Node node = await NextAsync(Occasion.LeaseRenewed) ?? Victim();
+        faults.Apply(Fault.ReceivesNothing, node, Timing.Exclusion * 1.5);
+        Fault end = Chance.Of(Fault.DaemonStops, Fault.DaemonStops, Fault.DaemonDies);
+        Scheduler.After(_token * Chance.Between(0.6, 1), () => faults.Apply(end, node, Timing.Exclusion));
+        for (int count = Chance.Of(1, 2); count > 0; count--)
+        {
+            Occasion step =
+                Chance.Of(Occasion.NodeGathers, Occasion.NodeCommits, Occasion.RingEntered, Occasion.StatisticIsRead);
+            await (Chance.OneIn(2) ? Scheduler.Sleep(Chance.UpTo(_token / 2)) : NextAsync(step, atOnce: true));
+            Array.ForEach(Cluster.Nodes, each => faults.Apply(Fault.StatisticsCleared, each, default));
+        }
     }
 }

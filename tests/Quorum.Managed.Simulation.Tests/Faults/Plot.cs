@@ -10,7 +10,7 @@ internal sealed partial class Plot(World world, Faults faults)
     [
         Fault.Suspend, Fault.Suspend, Fault.SuspendInCall, Fault.Starve, Fault.DaemonStalls, Fault.DaemonIsSlow,
         Fault.PacketsWait, Fault.DoubledPackets, Fault.CutBetweenTwo, Fault.MachineSleeps, Fault.ServiceIsSlow,
-        Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs, Fault.StrangerSpeaks,
+        Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs, Fault.StrangerSpeaks, Fault.StatisticsCleared,
     ];
 
     private static readonly Fault[] Gaps =
@@ -18,6 +18,7 @@ internal sealed partial class Plot(World world, Faults faults)
         Fault.DaemonStalls, Fault.DaemonStalls, Fault.DaemonStallsCutOff, Fault.MachineSleeps, Fault.MachineSleeps,
         Fault.Suspend, Fault.CutOff, Fault.ClockIsSet, Fault.ConnectionBreaks, Fault.ConnectionBreaks,
         Fault.DaemonStops, Fault.DaemonIsSlow, Fault.ServiceIsSlow, Fault.ServiceFails, Fault.Reload,
+        Fault.StatisticsCleared,
     ];
 
     private readonly Fault[] _mix = Mix(world.Setup);

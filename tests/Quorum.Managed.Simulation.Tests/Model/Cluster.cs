@@ -87,6 +87,7 @@ internal enum Occasion
     MessageSent,
     JoinAsked,
     KeyIsMissed,
+    StatisticIsRead,
     WorkBegins,
     WorkIsTold,
     WorkEnds,

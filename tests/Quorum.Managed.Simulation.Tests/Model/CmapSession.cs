@@ -81,6 +81,7 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
                 Checker.ReadsStatistics(this, isRecord: false);
             }
 
+            Daemon.Node.Cluster.Note(Occasion.StatisticIsRead, Daemon.Node);
             return Daemon.Statistic(key);
         }
 

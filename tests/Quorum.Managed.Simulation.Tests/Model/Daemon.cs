@@ -95,7 +95,12 @@ internal sealed class Daemon
 
     public Moment ReportedAt { get; set; }
 
-    public bool HasStalled => _recordedStall is not null;
+    public bool HasStalled => LastStall is not null;
+
+    public Moment? ClearedAt { get; private set; }
+
+    // Whether the record of its last stall was cleared.
+    public bool HasForgottenStall { get; private set; }
 
     // The last one that it records.
     public (Moment WokeAt, TimeSpan Length)? LastStall { get; private set; }
@@ -232,6 +237,17 @@ internal sealed class Daemon
         Each<CmapSession>(session => session.TellChange(key));
     }
 
+    // corosync-cmapctl -C totem, or -C all: protocol-docs/daemon-behaviour.md, "The token's counters".
+    public void ClearStatistics(bool all)
+    {
+        Totem.ClearStatistics();
+        (_age, ClearedAt) = (0, Scheduler.Now);
+        if (all)
+        {
+            (_recordedStall, HasForgottenStall) = (null, HasStalled);
+        }
+    }
+
     public CmapValue? Statistic(string key) => key switch
     {
         "stats.srp.orf_token_rx" => CmapValue.Of(Totem.Counters.Tokens),
@@ -292,7 +308,7 @@ internal sealed class Daemon
         TimeSpan token = Node.Timing.Token;
         if (!_isSuspended && !Node.Cluster.Configuration.IsOld && stall > token * Chance.Between(0.47, 0.8))
         {
-            LastStall = (Scheduler.Now, stall);
+            (LastStall, HasForgottenStall) = ((Scheduler.Now, stall), false);
             Scheduler.After(busy, () => _recordedStall = (Node.Machine.WallClock, stall));
         }
 

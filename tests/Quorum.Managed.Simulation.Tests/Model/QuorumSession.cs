@@ -25,6 +25,9 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
     // When its monitor first published a yes that it got here.
     public Moment? ConfirmedAt { get; set; }
 
+    // When its monitor last said that corosync has stalled.
+    public Moment? NamedStallAt { get; set; }
+
     public bool HasConfirmed => ConfirmedAt is not null;
 
     public void TellNodes(NodeSet joined, NodeSet left)
@@ -138,7 +141,8 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
             // overlooks the stall if that is older than corosync's timeouts, or if the wall clock was set between the
             // stall and the connecting. If it first connects after a suspension, any totem token convinces it. Every
             // monitor is misled by a clock that is set during the stall and again after it. With a RecoverySettleTime,
-            // or a daemon that keeps no record, only the time counts. That is 30 s without the timeouts.
+            // or a daemon that keeps no record, only the time counts. That is 30 s without the timeouts. A record
+            // that is cleared before this connection has read it shows no stall.
             Node node = Daemon.Node;
             TimeSpan? time = Client.Published?.Options.RecoverySettleTime
                 ?? (node.Cluster.Configuration.IsOld ? node.Timing.Exclusion + TimeSpan.FromSeconds(1) : null);
@@ -150,6 +154,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
                 && (isRecorded || !(Client.FirstConnectedAt > wokeAt && Daemon.Totem.CountedTokenAt > wokeAt))
                 && (time is not { } settle
                     || (watchedSince <= wokeAt && question.At - wokeAt < settle * 0.8))
+                && (!Daemon.HasForgottenStall || NamedStallAt > wokeAt)
                 && (Client.Readings.KnowsTiming || question.At - wokeAt < TimeSpan.FromSeconds(29))
                 && _firstAnswerAt - wokeAt < node.Timing.Token + node.Timing.Consensus
                 && (Daemon.WasClockSetInStall ? node.Machine.WallClockSetAt : _clockSetBefore) <= wokeAt;

@@ -70,7 +70,7 @@ internal sealed class Totem
 
     public bool IsOperational => _phase == Phase.Operational;
 
-    public Counters Counters { get; set; } = new();
+    public Counters Counters { get; private set; } = new();
 
     // When the last token came that was no copy, by the node's clock.
     public TimeSpan FreshTokenAt { get; private set; }
@@ -92,6 +92,8 @@ internal sealed class Totem
             Cluster.Network.Send(new ReleaseToken(_node.Id, Ring), Ring.Members.Lowest);
         }
     }
+
+    public void ClearStatistics() => (Counters, FreshTokenAt) = (new Counters(), default);
 
     // A daemon that is shut down cleanly gives itself up, so that the others need not wait.
     public void SayGoodbye() =>
