@@ -36,10 +36,11 @@ internal sealed partial class Checker
         if (exec.Leads)
         {
             command.Source = time.DeadAt == RunTime.Never ? LeaderSource.Pacemaker : LeaderSource.Election;
-            Require(
-                _commands.TrueForAll(other => other.Exec.Machine.IsAsleep || IsOverlooked(other.Group, command.Source)),
-                $"{command} runs beside {_commands.FirstOrDefault()}");
             command.Group = command.Source == LeaderSource.Election ? exec.Client.Candidate : null;
+            Require(
+                _commands.TrueForAll(other => other.Exec.Machine.IsAsleep || IsOverlooked(other.Group, command.Source)
+                    || AreUnmet(other.Group, command.Group)),
+                $"{command} runs beside {_commands.FirstOrDefault()}");
             _commands.Add(command);
             CheckToken(exec, command.Token, floor: 0, command.Source.Value);
         }

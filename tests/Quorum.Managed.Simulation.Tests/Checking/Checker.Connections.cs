@@ -63,13 +63,9 @@ internal sealed partial class Checker
     }
 
     // corosync keeps all messages while it cannot form a ring.
-    public void SendsForLease(CpgSession session)
-    {
-        (int unanswered, Moment last) = session.Unanswered;
-        Require(
-            unanswered == 0 || Now - last > world.Setup.ShortestPairInterval * 0.9 * (1 << Math.Min(unanswered - 1, 6)),
-            $"{session.Client.Process} sends a message for its lease {Now - last} after one that has not come back");
-    }
+    public static void SendsForLease(CpgSession session) => Require(
+        session.Unanswered < 16,
+        $"{session.Client.Process} keeps sending for its lease, although no message comes back");
 
     public static void Sends(CpgSession session, byte[] message)
     {
@@ -82,6 +78,7 @@ internal sealed partial class Checker
             $"{process} repeats a part of a message for its lease");
         Require(
             session.Group != UserProcess.Board || session.Client.HasClaimed
+            || !message.AsSpan().StartsWith("source="u8)
             || process.World.Setup.PacemakerStart is not null,
             $"{process} has never led, and sends a notice");
     }

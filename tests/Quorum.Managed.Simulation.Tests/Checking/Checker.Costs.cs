@@ -119,18 +119,21 @@ internal sealed partial class Checker
     }
 
     // In 5 s. A lease sends pairs of messages, reads three timeouts for each, and asks corosync after each and twice in
-    // between. It reads the node list every 10 s, and IncludeNames every 5 s.
+    // between. It also reads the timeouts up to three times a second, and the node list every 10 s. IncludeNames reads
+    // that list every 5 s.
     private double MostRequests(Client client, QuorumMonitorOptions options, Service service)
     {
         double pairs =
             options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
+        double timeouts = Math.Sign(pairs) * 15;
+        double asked = Math.Max(2 * pairs, timeouts);
         double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0);
         return service switch
         {
-            Service.Quorum => 1.3 * (pairs + Math.Max(2 * pairs, 1 + (Window / options.EffectiveProbeInterval))),
+            Service.Quorum => 1.3 * (pairs + Math.Max(asked, 1 + (Window / options.EffectiveProbeInterval))),
             Service.VoteQuorum => 2,
-            Service.Cmap => (3 * pairs) + (nodeLists * (12 + (4 * Cluster.Nodes.Length))),
-            _ => (2 * pairs) + (client.IsElection ? 25 : 2),
+            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (12 + (4 * Cluster.Nodes.Length))),
+            _ => (2 * pairs) + (client.IsElection ? 30 : 2),
         };
     }
 

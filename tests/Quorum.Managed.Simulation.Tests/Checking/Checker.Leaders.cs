@@ -115,8 +115,8 @@ internal sealed partial class Checker
                 until <= LeaseEnds(stint.Client),
                 $"the term of {process} ends {until - LeaseEnds(stint.Client)} later than a lease of its node can");
             Require(
-                until <= stint.Client.HeldSince + WithDrift(Hold),
-                $"the term of {process} lasts for more than 5 s after its last message that came back");
+                until <= stint.Client.HeldSince + WithDrift(HoldOf(process)),
+                $"the term of {process} lasts too long after its last message that came back");
             Require(!(stint.LapsedAt < asked), $"the term of {process} goes on after a time without any lease");
 
             // The others are told of the end of the connection, and wait only for the longest term.
@@ -170,7 +170,7 @@ internal sealed partial class Checker
 
     // The latest end of an elected term.
     private Moment TermEnds(Client client) =>
-        client.HeldSince + WithDrift(Hold) is var held && held < LeaseEnds(client) ? held : LeaseEnds(client);
+        Moment.Earlier(client.HeldSince + WithDrift(HoldOf(client.Process)), LeaseEnds(client));
 
     // Also while their processes stand still.
     private void NoteLapses()
@@ -193,7 +193,8 @@ internal sealed partial class Checker
         }
 
         // A leader that Pacemaker chooses cannot wait for one that it has never seen. CheckToken has the other case.
-        if (IsOverlooked(other.Group, stint.Source) || IsOverlooked(stint.Group, other.Source))
+        if (IsOverlooked(other.Group, stint.Source) || IsOverlooked(stint.Group, other.Source)
+            || AreUnmet(stint.Group, other.Group))
         {
             return;
         }

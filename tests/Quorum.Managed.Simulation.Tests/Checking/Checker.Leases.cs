@@ -92,9 +92,8 @@ internal sealed partial class Checker
         Require(
             Cluster.Configuration.IsExclusive(lease.Members),
             $"{process} has a lease with the nodes {lease.Members}, which have no majority");
-        Require(
-            end <= LeaseEnds(client),
-            $"the lease of {process} ends {end - LeaseEnds(client)} later than the last round of the token allows");
+        Moment latest = QuorumLeaseEnds(client, isRelied: false);
+        Require(end <= latest, $"the lease of {process} ends {end - latest} later than the token's last round allows");
         Moment byNew = process.Node.LastExclusiveRing!.WholeAt + WithDrift(process.Node.Timing.Consensus);
         Moment byOld = Cluster.ReloadedAt + WithDrift(world.Setup.Longest.Consensus);
         Require(
@@ -158,18 +157,33 @@ internal sealed partial class Checker
 
     // The latest end of a lease on this node: the consensus timeout less the margin, from the last time at which all
     // members of a ring with the majority passed on the token. isRelied: work relies on it, as a term always does.
-    private Moment LeaseEnds(Client client, bool isRelied = false)
+    private Moment QuorumLeaseEnds(Client client, bool isRelied)
     {
         Node node = client.Process.Node;
         Moment whole = node.LastExclusiveRing?.WholeAt ?? default;
         (TimeSpan shortest, TimeSpan longest) = client.ConsensusWithin(ReloadSpread);
         Moment end = whole + WithDrift(shortest);
 
-        // Work keeps the lease that it had when shorter timeouts were read.
-        Moment before = whole < client.TimingChangedAt ? whole : client.TimingChangedAt;
-        end = isRelied || client.IsElection ? Moment.Later(end, before + WithDrift(longest)) : end;
+        // A lease that runs at a reload gets the new length from then on. Work can have been promised the old length.
+        Moment old = Moment.Earlier(whole, client.TimingChangedAt) + WithDrift(longest);
+        end = Moment.Later(end, isRelied ? old : Moment.Earlier(old, Cluster.ReloadedAt + WithDrift(shortest)));
+        if (ReloadNoticedBy(client.Process) is { } noticed && noticed < Scheduler.StepBeganAt)
+        {
+            Moment start = Moment.Later(whole, isRelied ? noticed : Cluster.ReloadedAt);
+            end = Moment.Earlier(end, start + WithDrift(node.Timing.Consensus));
+        }
+
         return end - LeaseMargin;
     }
+
+    // A running process follows a reload of its own daemon within a second, even if no message comes back.
+    private Moment? ReloadNoticedBy(UserProcess process) =>
+        Cluster.ReloadedAt.Ticks > 0 && process.Node.Daemon is { Runs: true, IsSynchronising: false } daemon
+            && daemon.StartedAt < Cluster.ReloadedAt
+            ? Moment.Later(
+                Moment.Later(Cluster.ReloadedAt, process.WellSince),
+                Moment.Later(daemon.ServesSince, daemon.TroubledUntil + LongestPause)) + TimeSpan.FromSeconds(1)
+            : null;
 
     // A published yes. Its times are true ones.
     private sealed class Lease(object monitor, Client client, QuorumSnapshot yes, Moment end)

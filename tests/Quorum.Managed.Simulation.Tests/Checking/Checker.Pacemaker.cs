@@ -10,7 +10,7 @@ internal sealed partial class Checker
     {
         UserProcess process = session.Client.Process;
         Require(
-            session.MayClaim || process.ElectionOptions!.Source == LeaderSource.Election,
+            session.MayClaim || process.AlwaysElects,
             $"{process} claims the lead without a look for Pacemaker");
         Require(!session.HasSeenLeader, $"{process} claims the lead beside a leader that Pacemaker has chosen");
         (session.MayClaim, session.HasClaimed, session.Client.HasClaimed) = (false, true, true);
@@ -22,7 +22,7 @@ internal sealed partial class Checker
         : null;
 
     private void CheckCandidate(Client client) => Require(
-        client.Process.ElectionOptions!.Source == LeaderSource.Election
+        client.Process.AlwaysElects
             || (client.HasFoundNoPacemaker && Cluster.Configuration.Option != VoteOption.TwoNode),
         $"{client.Process} elects a leader where Pacemaker decides");
 
@@ -39,7 +39,7 @@ internal sealed partial class Checker
             return Pacemaker.Names(daemon, token) ? null : Moment.Later(daemon.KeySetAt, served);
         }
 
-        return process.ElectionOptions!.Source == LeaderSource.Automatic
+        return !process.AlwaysElects
             && process.World.Pacemaker.RunsSince(daemon) is { } since
                 ? Moment.Later(since, served) + WithDrift(TimeToNotice) + Slack
                 : null;

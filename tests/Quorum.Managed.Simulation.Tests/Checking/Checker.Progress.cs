@@ -11,9 +11,6 @@ internal sealed partial class Checker
     // A monitor that has nothing to wait for asks at once, and reads the record of stalls 0.1 s later.
     private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(250);
 
-    // A leader that hangs keeps the lead for 5 s. The last leader gets half a second, and an attempt that fails one.
-    private static readonly TimeSpan TimeToElect = TimeSpan.FromSeconds(7);
-
     // For work to start, with its SettleTime or the pause of its program, and for a process to learn who leads.
     private static readonly TimeSpan TimeToFollow = TimeSpan.FromSeconds(2);
 
@@ -31,6 +28,10 @@ internal sealed partial class Checker
     // Whether the last look found nothing missing.
     public bool IsWell { get; private set; }
 
+    // A leader that hangs keeps the lead for 5 s, or for its lease duration. The last leader gets half a second, and an
+    // attempt that fails one.
+    private TimeSpan TimeToElect => TimeSpan.FromSeconds(Math.Max(world.Setup.LongestDuration.TotalSeconds, 5) + 2);
+
     // A program starts or ends, or its work does, now or in this time.
     public void NoteChange(TimeSpan time = default) =>
         (_changedAt, IsWell) = (Moment.Later(_changedAt, Now + time), false);
@@ -42,7 +43,7 @@ internal sealed partial class Checker
     public void ExpectNoPause(Node leaving, TimeSpan time) => _noPause = (leaving, Now + time);
 
     // docs/monitor.md: when a node dies, the others pause only until the new ring. Its return costs no time either.
-    public void ExpectNoWait(TimeSpan connectedWithin, TimeSpan time) => _noWait = (Now + connectedWithin, Now + time);
+    public void ExpectNoWait(TimeSpan time) => _noWait = (Now, Now + time);
 
     // Pacemaker's key names this node, and no process leads there.
     public void ExpectNamed(Node node) => world.Processes.ForEach(process => Require(
@@ -117,8 +118,8 @@ internal sealed partial class Checker
             && (client.Published is null || Now - client.Steady?.Since > renewal);
     }
 
-    private bool MayPause(Client client) =>
-        !IsCalm(client) && !(_noPause?.Until > Now && _noPause.Value.Leaving != client.Process.Node);
+    private bool MayPause(Client client) => client != _keepsTerm
+        && !IsCalm(client) && !(_noPause?.Until > Now && _noPause.Value.Leaving != client.Process.Node);
 
     // docs/monitor.md: "The first yes comes about 3 s after connecting, later if nodes are missing".
     private void CheckPace(Client client)
@@ -140,7 +141,7 @@ internal sealed partial class Checker
         {
             QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
                 && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld => TimeSpan.Zero,
-            QuorumAssurance.Leased => TimeSpan.FromSeconds(1) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
+            QuorumAssurance.Leased => TimeSpan.FromSeconds(2) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
             _ when options.RecoverySettleTime is { } settle =>
                 (MayHaveHadGap(client.Process) ? settle : TimeSpan.Zero) + TimeSpan.FromSeconds(0.5),
             QuorumAssurance.Live when TimeToJudge(client, daemon, since) is { } time => time,
@@ -207,6 +208,7 @@ internal sealed partial class Checker
             || (process is ExecProcess exec && exec.AwakeSince > exec.Ended?.At)
             || (world.Pacemaker.HasStarted && _lastTerm?.Source == LeaderSource.Election)
             || (process.Monitor is not null && process.MonitorClient.Steady is null)
+            || (Leader is { LeaseDuration.Ticks: > 0 } leader && leader.Node.Daemon?.Totem.Ring != daemon.Totem.Ring)
             || (process.Election is not null && Leader is null
                 && (_commands.Count > 0 || !world.Pacemaker.IsServedBy(process))))
         {

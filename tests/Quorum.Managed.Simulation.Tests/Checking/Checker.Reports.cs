@@ -24,7 +24,7 @@ internal sealed partial class Checker
     private static void CheckError(UserProcess process)
     {
         Exception? told = process.Error;
-        process.ReadError = process.Election!.Error;
+        process.ReadError = process.Election!.Error is { } error and not NotLeadingException ? error : null;
         Require(
             told is null || told != process.Error || Says(process.ReadError, told.Message) || process.Interrupted > 0,
             $"{process} was told of an error that its election does not show");

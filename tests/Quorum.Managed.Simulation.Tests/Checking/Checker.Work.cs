@@ -241,7 +241,7 @@ internal sealed partial class Checker
         Client client, LeaderSource? source, Moment beganAt, ulong token, Session? group)
     {
         (Moment At, string Why) loss = source == LeaderSource.Election
-            ? (TermEnds(client), "every lease of its node has ended, or no message has come back for 5 s")
+            ? (TermEnds(client), "every lease of its node has ended, or no message has come back in time")
             : LossOfQuorum(client, source, beganAt);
         Moment well = client.Process.WellSince;
         if (group?.EndedAt is { } ended && Moment.Later(ended, well) < loss.At)

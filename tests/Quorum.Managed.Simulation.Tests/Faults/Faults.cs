@@ -376,7 +376,7 @@ internal sealed class Faults(World world)
             case Fault.StrangerSpeaks when node.Daemon is { IsSteady: true } daemon
                 && daemon.Groups.All.Where(static one => one.Group.StartsWith("quorum_", StringComparison.Ordinal))
                     .ToArray() is [_, ..] members:
-                return Strangers.Speak(daemon, Chance.Of(members).Group);
+                return Strangers.Speak(daemon, Chance.Of(members).Group, setup.LongestDuration);
             case Fault.ResourceMoved when world.Pacemaker.TryMove():
                 Cluster.Disturb();
                 return "an administrator moves the resource";

@@ -23,6 +23,10 @@ internal sealed partial class Plot
             .. Times(setup.HasHosts ? 12 : 2, !setup.HasExec, HangsAsync),
             .. Times(5, isLive, ClockAsync),
             .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
+            .. Times(150, isFirst && hasSides && setup.Durations.All(one => one >= setup.LongEnough), OutlastAsync),
+            .. Times(20, hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
+            .. Times(20, Cluster.Nodes.Length == 3 && setup.LongestDuration > Timing.Exclusion, ComebackAsync),
+            .. Times(10, hasSides && setup.Configuration.Option == VoteOption.Device, OneDownAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
             .. Times(10, isFirst && hasSides && isPlain && Timing.Token.TotalSeconds >= 3, BystanderAsync),
@@ -63,15 +67,16 @@ internal sealed partial class Plot
     {
         await Scheduler.Sleep(Chance.Seconds(0, 1.5));
         UserProcess leader = world.Checker.Leader!;
-        TimeSpan exclusion = Timing.Exclusion;
+        (TimeSpan exclusion, TimeSpan duration) = (Timing.Exclusion, world.Setup.LongestDuration);
+        TimeSpan lease = duration > Timing.Consensus ? duration : Timing.Consensus;
         (Fault fault, TimeSpan within) = Chance.Of(
             (Fault.Terminate, TimeSpan.FromSeconds(1.4)),
             (Fault.Kill, TimeSpan.FromSeconds(2.5)),
-            (Fault.Suspend, TimeSpan.FromSeconds(5.9)),
-            (Fault.PowerOff, exclusion + TimeSpan.FromSeconds(1)),
-            (Fault.CutOff, exclusion + TimeSpan.FromSeconds(1)),
-            (Fault.Deployment, exclusion + TimeSpan.FromSeconds(3.2)),
-            (Fault.Deployment, exclusion + TimeSpan.FromSeconds(3.2)));
+            (Fault.Suspend, TimeSpan.FromSeconds(Math.Max(duration.TotalSeconds, 5) + 0.9)),
+            (Fault.PowerOff, Timing.Token + lease + TimeSpan.FromSeconds(1)),
+            (Fault.CutOff, Timing.Token + lease + TimeSpan.FromSeconds(1)),
+            (Fault.Deployment, exclusion + lease + TimeSpan.FromSeconds(3.2)),
+            (Fault.Deployment, exclusion + lease + TimeSpan.FromSeconds(3.2)));
         if (fault == Fault.Deployment)
         {
             // The other processes are replaced when the leader's node dies, or while corosync forms the next ring.
@@ -256,19 +261,13 @@ internal sealed partial class Plot
         }
     }
 
-    // A node dies, and comes back later. With long timeouts, the other processes are replaced just then.
+    // A node dies, and comes back later.
     private async Task ReturnAsync()
     {
         await Scheduler.Sleep(Timing.Consensus);
         TimeSpan away = Timing.Exclusion + Chance.Seconds(0.5, 2);
         faults.Apply(Fault.PowerOff, Chance.Of(Cluster.Nodes), away);
-        bool isDeployed = Timing.Token.TotalSeconds >= 3 && Chance.OneIn(2);
-        if (isDeployed)
-        {
-            faults.Apply(Fault.Deployment, Victim(), default);
-        }
-
-        world.Checker.ExpectNoWait(connectedWithin: isDeployed ? Glance * 25 : TimeSpan.Zero, away + (Glance * 30));
+        world.Checker.ExpectNoWait(away + (Glance * 30));
         await Scheduler.Sleep(away + (Glance * 30));
     }
 
@@ -428,8 +427,8 @@ internal sealed partial class Plot
         }
 
         faults.Apply(Fault.Reload, Victim(), default);
-        await Scheduler.Sleep(Chance.UpTo(_token));
-        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), Timing.Consensus * 1.3);
+        await Scheduler.Sleep(Chance.Of(TimeSpan.Zero, Chance.UpTo(_token)));
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops), Victim(), world.Setup.Longest.Consensus * 1.3);
     }
 
     // A node swallows the token and is shut down, so that the next ring is there before consensus has passed.

@@ -15,12 +15,12 @@ internal sealed class Setup
         Lack lack = option == VoteOption.None && Chance.OneIn(8)
             ? Chance.Of(Lack.NodeList, Lack.Record, Lack.Statistics)
             : Lack.None;
-        Configuration = new Configuration(nodes, timing, option, lack);
+        Configuration = new Configuration(nodes, timing, option, lack, option == VoteOption.Device && Chance.OneIn(4));
         Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
-            ? timing.Times(Chance.Of(0.8, 0.8, 1.25))
+            ? timing.Times(Chance.Of(0.8, timing.Token.TotalSeconds >= 3 ? 0.4 : 0.8, 1.25))
             : timing;
         (Shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
-        LeastLeaseLeft = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Longest.Retransmit * 2.7);
+        LeastLeaseLeft = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Shortest.Retransmit * 2.7);
 
         ShortestPairInterval =
             new TimeSpan(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
@@ -44,6 +44,12 @@ internal sealed class Setup
         HasTwoElections = !HasExec && CanHaveLeader && PacemakerStart is null && Chance.OneIn(6);
         HasSecondMonitors = !HasExec && Chance.OneIn(4);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
+
+        TimeSpan any = Chance.Seconds(1, 15);
+        Durations = !CanHaveLeader || PacemakerStart is not null || Brevity > 1 || Chance.OneIn(2) ? [null]
+            : HasTwoElections || Chance.OneIn(2) ? [Chance.Of(LongEnough, LongEnough, LongEnough, any)]
+            : [LongEnough, LongEnough, Chance.Of<TimeSpan?>(null, null, any, LongEnough * 1.5)];
+        LongestDuration = Durations.Max().GetValueOrDefault();
     }
 
     public static QuorumMonitorOptions DefaultMonitor { get; } = new();
@@ -76,6 +82,16 @@ internal sealed class Setup
 
     public LeaderSource[] Sources { get; }
 
+    // Each process chooses its LeaseDuration from these.
+    public TimeSpan?[] Durations { get; }
+
+    // Zero if no process has one.
+    public TimeSpan LongestDuration { get; }
+
+    // A LeaseDuration that outlasts one fault of another node, with the longest grace: docs/timing.md.
+    public TimeSpan LongEnough => TimeSpan.FromSeconds(
+        Math.Ceiling((Longest.Token + (Longest.Consensus * 2) + (Longest.Retransmit * 1.5)).TotalSeconds + 2));
+
     public bool HasHosts { get; }
 
     // Whether all programs are quorum exec.
@@ -92,13 +108,14 @@ internal sealed class Setup
     public double MostDrift => Math.Min(0.004, 0.45 * DefaultMonitor.LeaseMargin / Longest.Consensus);
 
     // The longest time that a monitor, an election or exec measures. exec pauses for up to 30 s.
-    public TimeSpan LongestWait => TimeSpan.FromSeconds(Math.Max(Longest.Exclusion.TotalSeconds + 6, HasExec ? 30 : 0));
+    public TimeSpan LongestWait =>
+        LongestDuration + TimeSpan.FromSeconds(Math.Max(Longest.Exclusion.TotalSeconds + 6, HasExec ? 30 : 0));
 
     // Long timeouts make a seed expensive, so it has this many times fewer scenes and bursts.
     public int Brevity => Longest.Token.TotalSeconds switch { > 20 => 3, > 8 => 2, _ => 1 };
 
     // A lease is renewed this many times as often as at corosync's default timing.
-    public double Haste => Math.Max(1, Timing.Default(3).Retransmit / (Configuration.Timing.Retransmit * 0.8));
+    public double Haste => Math.Max(1, Timing.Default(3).Retransmit / Shortest.Retransmit);
 
     public Habit[] Habits { get; }
 
@@ -114,13 +131,15 @@ internal sealed class Setup
 
     // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
     // election has waited for a leader that hangs.
-    public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9);
+    public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9) + LongestDuration;
 
     public override string ToString() =>
         $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, "
         + $"consensus {Story.Of(Configuration.Timing.Consensus)}, option of votequorum: {Configuration.Option}; "
+        + (Configuration.IsDeviceDown ? "the device is down; " : "")
         + $"daemons lack: {Configuration.Lack}; "
         + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
+        + $"lease durations: {string.Join(' ', Durations.Distinct().Select(static one => Story.Of(one ?? default)))}; "
         + $"hosts: {HasHosts}; exec: {HasExec}; work: {string.Join(' ', Habits.Distinct())}";
 
     private static VoteOption OptionFor(int nodes) =>
@@ -128,5 +147,6 @@ internal sealed class Setup
         : nodes == 2 ? Chance.Of(VoteOption.TwoNode, VoteOption.TwoNode, VoteOption.Device)
         : nodes == 4 ? Chance.Of(VoteOption.None, VoteOption.TieBreaker, VoteOption.UnequalVotes, VoteOption.Device)
         : nodes > 1 && Chance.OneIn(4) ? Chance.Of(VoteOption.WaitForAll, VoteOption.LastManStanding)
+        : nodes > 1 && Chance.OneIn(7) ? VoteOption.Device
         : VoteOption.None;
 }

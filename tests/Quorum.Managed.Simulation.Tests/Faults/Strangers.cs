@@ -29,14 +29,15 @@ internal static class Strangers
     ];
 
     // Returns what has happened.
-    public static string Speak(Daemon daemon, string group)
+    public static string Speak(Daemon daemon, string group, TimeSpan leaseDuration)
     {
         (uint process, byte[] message) = group == UserProcess.Candidates ? ToCandidates()
             : (Noise, Encoding.UTF8.GetBytes(Chance.Of(BrokenNotices)));
         if (process == NewerVersion)
         {
-            // It makes the candidates wait for 5 s. A ring can hold its message up.
-            daemon.Totem.Send(static receiver => receiver.Node.Cluster.Disturb(TimeSpan.FromSeconds(5.2)));
+            // It makes the candidates wait for 5 s, or for their lease duration. A ring can hold its message up.
+            TimeSpan wait = TimeSpan.FromSeconds(Math.Max(leaseDuration.TotalSeconds, 5) + 0.2);
+            daemon.Totem.Send(receiver => receiver.Node.Cluster.Disturb(wait));
         }
 
         long token = process == Elder ? ElectionMessage.Read(message)!.Value.HighestToken : 0;

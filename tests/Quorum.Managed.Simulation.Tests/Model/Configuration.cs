@@ -61,7 +61,7 @@ internal enum Lack
 
 // corosync.conf, the same on all nodes.
 internal sealed record Configuration(
-    int Nodes, Timing Timing, VoteOption Option = VoteOption.None, Lack Lack = Lack.None)
+    int Nodes, Timing Timing, VoteOption Option = VoteOption.None, Lack Lack = Lack.None, bool IsDeviceDown = false)
 {
     public bool IsOld => Lack is Lack.Record or Lack.Statistics;
 
@@ -75,8 +75,8 @@ internal sealed record Configuration(
 
     public int VotesOf(NodeSet nodes) => nodes.Count + (Option == VoteOption.UnequalVotes && nodes.Has(1) ? 1 : 0);
 
-    // Whether no other side of the cluster can say the same of itself.
-    public bool IsExclusive(NodeSet nodes) => 2 * VotesOf(nodes) > AllVotes
+    // Whether no other side of the cluster can say the same of itself. A quorum device has no part in that.
+    public bool IsExclusive(NodeSet nodes) => 2 * VotesOf(nodes) > VotesOf(All)
         || (2 * VotesOf(nodes) == AllVotes && Option == VoteOption.TieBreaker && nodes.Has(1));
 
     public Dictionary<string, CmapValue> KeysOf(int node, Timing timing)

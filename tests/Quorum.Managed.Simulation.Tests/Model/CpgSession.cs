@@ -44,11 +44,14 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
     public Moment JoinAskedAt { get; private set; }
 
-    // How many messages the client has sent since it last read one, or a ring, and when it sent the last one.
-    public (int Count, Moment SentAt) Unanswered { get; private set; }
+    // How many messages the client has sent since it last read one, or a ring.
+    public int Unanswered { get; private set; }
 
     // When it last read a message or a ring, and how many messages it has read in that ring.
     public (Moment At, int Messages) Heard { get; private set; }
+
+    // The connections of other candidates that its daemon has shown to it as members.
+    public HashSet<Session> Met { get; } = [];
 
     public void TellRing()
     {
@@ -75,6 +78,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         if (_isIn && gone.Length + come.Length > 0)
         {
             Tell(to => new CpgChangedEvent(Name(self), Daemon.Groups.MembersOf(self.Group), gone, come).WriteTo(to));
+            Met.UnionWith(Daemon.RingMates.SelectMany(static mate => mate.Sessions).OfType<CpgSession>().Where(other =>
+                other._self is { } member && member.Group == UserProcess.Candidates
+                && Daemon.Groups.All.Contains(member)));
         }
 
         if (isFirst)
@@ -171,8 +177,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     {
         if (id == CpgMulticastRequest.Id && IsOfLease)
         {
-            Client.Process.World.Checker.SendsForLease(this);
-            Unanswered = (Unanswered.Count + 1, Scheduler.Now);
+            Checker.SendsForLease(this);
+            Unanswered++;
         }
     }
 

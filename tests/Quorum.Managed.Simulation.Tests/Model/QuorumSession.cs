@@ -41,9 +41,11 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
                 to => new NodeListChangedEvent(ring.Id, ring.Members.Ids, joined.Ids, left.Ids).WriteTo(to),
                 () => _readList = ring.Sequence);
 
-            // A monitor knows of the device only when it has read the configuration.
-            if (left.Count > 0 && Daemon.Node.Cluster.Configuration.Option == VoteOption.Device
-                && Client.KnowsVotes)
+            // A monitor knows of the device only when it has read the configuration. A lease needs only the majority.
+            Configuration configuration = Daemon.Node.Cluster.Configuration;
+            bool isLeased = Client.Published?.Options.Assurance == QuorumAssurance.Leased;
+            if (left.Count > 0 && configuration.Option == VoteOption.Device && Client.KnowsVotes
+                && !(isLeased && configuration.IsExclusive(ring.Members)))
             {
                 Refuse();
             }

@@ -59,7 +59,8 @@ internal sealed class VoteQuorum(Daemon daemon)
         {
             VoteOption.TwoNode or VoteOption.NoProvider => true,
             VoteOption.TieBreaker => twice > _expected || (twice == _expected && members.Has(1)),
-            VoteOption.Device => twice > _configuration.Nodes || (twice == _configuration.Nodes && members.Has(1)),
+            VoteOption.Device when !_configuration.IsDeviceDown =>
+                twice > _configuration.Nodes || (twice == _configuration.Nodes && members.Has(1)),
             _ => twice > _expected,
         };
     }

@@ -79,8 +79,8 @@ internal sealed class HostedProcess(World world, Node node, int number)
             Job job = new(this, leads: true);
             Jobs.Add(job);
             services.AddLeaderElection(ElectionName, settings =>
-                (settings.Source, settings.Value, settings.SharedMemoryDirectory) =
-                (election.Source, election.Value, election.Connection.SharedMemoryDirectory));
+                (settings.Source, settings.Value, settings.LeaseDuration, settings.SharedMemoryDirectory) =
+                (election.Source, election.Value, election.LeaseDuration, election.Connection.SharedMemoryDirectory));
             services.AddHostedService(provider => new Leader(provider.GetRequiredService<ILeaderElection>(), job));
         }
 

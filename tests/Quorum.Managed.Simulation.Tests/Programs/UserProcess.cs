@@ -54,6 +54,7 @@ internal abstract class UserProcess : SimulatedProcess
         {
             Source = setup.Sources.Length == 0 ? LeaderSource.Automatic : Chance.Of(setup.Sources),
             Connection = new() { SharedMemoryDirectory = ElectionClient.Directory },
+            LeaseDuration = Chance.Of(setup.Durations),
             Value = $"process {number}",
             UnobservedError = error => Checker.Unobserved(this, error),
         };
@@ -68,6 +69,11 @@ internal abstract class UserProcess : SimulatedProcess
     public QuorumMonitorOptions? MonitorOptions { get; }
 
     public LeaderElectionOptions? ElectionOptions { get; }
+
+    // Zero for the default.
+    public TimeSpan LeaseDuration => ElectionOptions?.LeaseDuration ?? TimeSpan.Zero;
+
+    public bool AlwaysElects => ElectionOptions is { Source: LeaderSource.Election } or { LeaseDuration: not null };
 
     // Null before the program has made them.
     public QuorumMonitor? Monitor { get; private set; }
@@ -140,7 +146,8 @@ internal abstract class UserProcess : SimulatedProcess
     // The last error of its election. The checker cannot read Error, because that has effects.
     public Exception? Error { get; private set; }
 
-    // What a program that reads the state has last got from Error, which also has the errors of the board.
+    // What a program that reads the state has last got from Error, which also has the errors of the board. An
+    // ordinary reason to wait does not count.
     public Exception? ReadError { get; set; }
 
     // What WatchAsync has given last; null if it does not watch.

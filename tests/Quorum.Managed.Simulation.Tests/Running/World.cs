@@ -189,7 +189,8 @@ internal sealed class World
                     : new PlainProcess(this, node, ++_lastNumber);
                 Story.Tell($"{process} starts{(process is HostedProcess ? " in a host" : "")}"
                     + (process.MonitorOptions is { } monitor ? $", with a monitor that is {monitor.Assurance}" : "")
-                    + (process.MonitorOptions?.RecoverySettleTime is null ? "" : " and has a RecoverySettleTime"));
+                    + (process.MonitorOptions?.RecoverySettleTime is null ? "" : " and has a RecoverySettleTime")
+                    + (process.LeaseDuration.Ticks > 0 ? $", lease duration {Story.Of(process.LeaseDuration)}" : ""));
                 Processes.Add(process);
                 process.Start();
             }

@@ -1,0 +1,65 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// Scenes in which a node is missing, and the others must neither stop without need nor act too early.
+internal sealed partial class Plot
+{
+    // Other nodes than the leader's have trouble and recover, one after the other. The leader's work goes on.
+    private async Task OutlastAsync()
+    {
+        await Scheduler.Sleep(Timing.Consensus + Chance.Seconds(1, 2));
+        UserProcess leader = world.Checker.Leader!;
+        Configuration configuration = Cluster.Configuration;
+        Node[] spare =
+        [
+            .. Cluster.Nodes.Where(node => node != leader.Node
+                && 2 * configuration.VotesOf(configuration.All - NodeSet.Of(node.Id))
+                    > configuration.VotesOf(configuration.All) + (configuration.IsDeviceDown ? 1 : 0)),
+        ];
+        world.Checker.ExpectTermKept(leader);
+        for (int count = 0; count < 2 && spare.Length > 0; count++)
+        {
+            Fault fault = Chance.Of(Fault.PowerOff, Fault.CutOff, Fault.CutOff, Fault.DaemonDies, Fault.DaemonStops);
+            faults.Apply(fault, Chance.Of(spare), Chance.Of(Length(), world.Setup.LongEnough));
+            await UntilAsync(() => Scheduler.Now > faults.RepairedAt
+                && Scheduler.Now - Cluster.DisturbedUntil > world.Setup.TimeToCalm && world.Checker.IsWell);
+        }
+
+        world.Checker.ExpectTermKept(null);
+    }
+
+    // The leader is cut off or suspended. Just before or after that, another process is replaced, and can get another
+    // lease duration.
+    private async Task NewcomerAsync()
+    {
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        Node other = Chance.Of([.. Cluster.Nodes.Where(one => one != node)]);
+        Fault replacement = Chance.Of(Fault.Kill, Fault.Terminate, Fault.DaemonStops, Fault.ConnectionBreaks);
+        Scheduler.After(Chance.Seconds(0, 2), () => faults.Apply(replacement, other, Glance));
+        await Scheduler.Sleep(Chance.Seconds(0, 3));
+        TimeSpan time = (Timing.Exclusion + world.Setup.LongestDuration) * Chance.Between(0.5, 1.1);
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.CutOff, Fault.DaemonStalls, Fault.Suspend), node, time);
+        await Scheduler.Sleep(time);
+    }
+
+    // The leader is excluded, and is heard again while it still has its long lease. About then one of the candidates
+    // that wait for the end of that lease goes.
+    private async Task ComebackAsync()
+    {
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        Node other = Chance.Of([.. Cluster.Nodes.Where(one => one != node)]);
+        TimeSpan duration = world.Setup.LongestDuration;
+        TimeSpan away = Timing.Exclusion + Chance.UpTo(duration - Timing.Exclusion);
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStalls, Fault.DaemonStalls), node, away);
+        await Scheduler.Sleep(away - Chance.UpTo(Timing.Consensus));
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStops, Fault.DaemonStalls), other, duration);
+        await Scheduler.Sleep(duration);
+    }
+
+    // A node of a cluster with a quorum device stays off until the others must have their leases and their leader.
+    private async Task OneDownAsync()
+    {
+        TimeSpan time = Timing.Exclusion + world.Setup.TimeToRecover + (Glance * 60);
+        faults.Apply(Fault.DaemonDies, Victim(), time);
+        await Scheduler.Sleep(time);
+    }
+}
