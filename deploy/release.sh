@@ -10,7 +10,8 @@
 # of the version. The repository's address is in Directory.Build.props, or in QUORUM_REPOSITORY_URL. With an address,
 # packages link to its pages and debuggers get the sources there (Source Link); without one, the symbols have the sources.
 # Needs git, unzip and what the three scripts need, and checks for these before it builds. DIRECTORY must be new or
-# empty, and gets its files only when all are ready. Publishes nothing, and prints what is left to do.
+# empty, and neither a mount point nor the current folder. It gets its files only when all are ready. Publishes nothing,
+# and prints what is left to do.
 #
 # What a release offers is promised. If src/*/PublicAPI.Unshipped.txt have entries, the script moves them to
 # PublicAPI.Shipped.txt and stops, so that you can read the change and commit it. A pre-release promises nothing.
@@ -23,6 +24,11 @@ fail() { echo "release: $*" >&2; exit 1; }
 version=${1-}
 [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || fail "give a version, for example 0.2.0 or 0.2.0-rc.1"
 target=$(realpath -m "${2:-artifacts/release}")
+# A rename replaces the folder at the end. It cannot replace a mount point, and it would leave the caller's shell in a
+# folder that is deleted.
+inside="which cannot be replaced. Give a new folder inside it, such as ${target%/}/release"
+[[ ! $target -ef . ]] || fail "$target is the current folder, $inside"
+! mountpoint -q "$target" 2>/dev/null || fail "$target is a mount point, $inside"
 shift $(($# < 2 ? $# : 2))
 (($#)) || set -- Quorum.Managed{.Protocol,.Ipc,,.Hosting,.AspNetCore,.OpenTelemetry,.Testing,.Gateway,.Cli,.Native}
 cd "$(dirname "$0")/.."
@@ -171,7 +177,10 @@ done
 cp "$work/files"/* "$staged"
 (cd "$work/files" && sha256sum -- *) >"$staged/SHA256SUMS"
 chmod --reference="$work/files" "$staged"
-mv --no-target-directory "$staged" "$target"
+# From here on, the files are kept whatever happens.
+ready=$staged staged=''
+mv --no-target-directory "$ready" "$target" ||
+    fail "the files are complete, but cannot take the place of $target. They are in $ready"
 echo "$target: $(wc -l <"$target/SHA256SUMS") files of $version, from $commit. Two builds gave the same bytes."
 echo "Before you publish them, tag the commit:"
 echo "    git tag -a v$version -m $version $commit"

@@ -182,6 +182,48 @@ public sealed class ReleaseTests
         Assert.That(result.Error, Does.Contain("is not an empty folder"));
     }
 
+    [TestCase("cd \"$0\"", "is the current folder")]
+    [TestCase("mount -t tmpfs none \"$0\"", "is a mount point")]
+    [TestCase("mount --bind \"$0\" \"$0\"", "is a mount point")]
+    public async Task Empty_folder_that_cannot_be_replaced_is_refused_before_anything_is_built(
+        string preparation, string message)
+    {
+        string[] withOwnMounts = ["unshare", "--map-root-user", "--mount"];
+        CommandResult trial = await TryAsync([.. withOwnMounts, "true"]);
+        Requirement.Check(trial.ExitCode == 0 ? null : trial.Error, Assert.Ignore, Assert.Fail);
+        string target = Directory.CreateDirectory(Path.Combine(_folder, "volume")).FullName;
+        CommandResult result = await TryAsync(
+        [
+            .. withOwnMounts, "sh", "-c", preparation + " && exec \"$@\"", target,
+            "env", await StandInAsync("dotnet", "exit 1"),
+            Path.Combine(_source, "deploy/release.sh"), Version, target, Id,
+        ]);
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+        Assert.That(result.Error, Does.Contain(message).And.Contain($"such as {target}/release"));
+    }
+
+    // The stand-in packs by copying the fixture's package. Meanwhile it puts something into the target.
+    [Test]
+    public async Task Finished_files_are_kept_if_they_cannot_be_put_in_place()
+    {
+        string target = Path.Combine(_folder, "taken");
+        string path = await StandInAsync(
+            "dotnet",
+            $"""
+            echo 10.0.99
+            [ $1 = pack ] || exit 0
+            while [ "$1" != -o ]; do shift; done
+            cp '{Release}'/*.nupkg "$2" && mkdir -p '{target}/other'
+            """);
+        CommandResult result =
+            await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target, Id);
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+        Assert.That(result.Error, Does.Contain("They are in "));
+        string kept = result.Error.Split("They are in ")[1].Trim();
+        Assert.That(
+            await RunAsync("env", "-C", kept, "sha256sum", "--check", "SHA256SUMS"), Does.Contain(".nupkg: OK"));
+    }
+
     [Test]
     public async Task Tool_that_cannot_be_restored_stops_a_release_before_anything_is_built()
     {
