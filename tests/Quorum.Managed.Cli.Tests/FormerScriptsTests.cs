@@ -3,7 +3,7 @@ using Quorum.Managed.Testing;
 
 namespace Quorum.Managed.Cli.Tests;
 
-// Command lines, exit codes and JSON fields that scripts of commits 8653aac and 779c50c rely on. Cases are only added.
+// Command lines, exit codes and JSON fields that scripts of earlier releases rely on. Cases are only added.
 [Category(Lane.Slow)]
 public sealed class FormerScriptsTests
 {
@@ -44,6 +44,8 @@ public sealed class FormerScriptsTests
     [TestCase("links", ExpectedResult = 2)]
     [TestCase("map --stats stats.", ExpectedResult = 2)]
     [TestCase("wait --timeout=1ms --max-staleness:5s --recovery-settle 5s", ExpectedResult = 2)]
+    [TestCase("check --without 1,2 --services --quiet", ExpectedResult = 2)]
+    [TestCase("leaders --json", ExpectedResult = 2)]
     public async Task<int> Options_are_known(string command) =>
         (await CommandRun.InvokeAsync([.. command.Split(' ').Take(1), "--endpoint", CommandRun.NoSuchEndpoint,
             .. command.Split(' ').Skip(1)])).ExitCode;
@@ -54,6 +56,10 @@ public sealed class FormerScriptsTests
     [TestCase(
         "--timeout 1ms --strict --lease-margin 100ms --lost-exit-code 7 --timeout-exit-code 9 "
             + "--not-ended-exit-code 8 true",
+        ExpectedResult = 9)]
+    [TestCase(
+        "--timeout 1ms --leader former-script --lease-margin 100ms --max-staleness 5s --recovery-settle 5s "
+            + "--stop-grace 5s --kill-mode mixed --timeout-exit-code 9 true",
         ExpectedResult = 9)]
     public async Task<int> Options_of_exec_are_known(string options) =>
         (await CommandProcess.EndAsync(CommandProcess.Start(

@@ -7,12 +7,12 @@ namespace Samples.Worker;
 
 // Owns a resource while this node is quorate, and writes only while its lease holds. The work starts five seconds after
 // the node became quorate, so that flapping does not start it. The work must end within ten seconds after quorum was
-// lost. Otherwise the host stops, with exit code 1.
+// lost. Otherwise the process ends with an error.
 internal sealed class Owner(IQuorumMonitor monitor, ILogger<Owner> logger, IConfiguration configuration)
     : QuorateBackgroundService(monitor, OptionsFrom(configuration), logger)
 {
-    // No step takes longer than this. If the lease ends sooner, do not begin a step.
-    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(200);
+    // No step takes longer than this.
+    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(100);
 
     private readonly string _path = configuration["Lock"] ?? "/tmp/quorum-owner";
 
@@ -26,15 +26,9 @@ internal sealed class Owner(IQuorumMonitor monitor, ILogger<Owner> logger, IConf
         {
             // Work in short steps, and check before each step that quorum was not lost.
             quorumLost.ThrowIfCancellationRequested();
-            // LeaseRemaining is the time until ValidUntil, after which another node may write. Check it before each
-            // write, because this process may have been suspended for any length of time before this line. Null means
-            // that there is no lease. So check for null too, because a comparison alone would allow the write. Leases
-            // are renewed about once a second.
-            if (Monitor.LeaseRemaining is not { } left || left < LongestStep)
-            {
-                continue;
-            }
-
+            // When the lease ends, another side may write. So wait before each write until there is time for it,
+            // because this process may have been suspended for any length of time before this line.
+            await Monitor.WaitForLeaseAsync(LongestStep, quorumLost);
             await owned.WriteAsync("."u8.ToArray(), quorumLost);
             await owned.FlushAsync(quorumLost);
         }

@@ -12,19 +12,16 @@ await builder.Build().RunAsync();
 
 internal sealed class Invoices(ILeaderElection election) : LeaderBackgroundService(election)
 {
-    private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(100);
 
     protected override async Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost)
     {
         while (!lost.IsCancellationRequested)
         {
-            // Remaining is null if Pacemaker chooses the leader, because Pacemaker waits for this process.
-            if (term.Remaining is not { } left || left > LongestStep)
-            {
-                // Send the token with each write, and let the store refuse a token lower than one it has seen.
-                Console.WriteLine($"A step with token {term.FencingToken}");
-            }
-
+            // Waits only if this process has not heard from the others for a while. The end of the term ends the wait.
+            await term.WaitForTimeAsync(LongestStep);
+            // Send the token with each write, and let the store refuse a token lower than one it has seen.
+            Console.WriteLine($"A step with token {term.FencingToken}");
             await Task.Delay(TimeSpan.FromSeconds(1), lost);
         }
     }
