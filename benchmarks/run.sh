@@ -4,7 +4,7 @@
 # Needs root, corosync and its libraries (tests/run.sh installs them), and a machine that does nothing else.
 #
 #   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 12 minutes; --quick: fewer pairs
-#   benchmarks/run.sh --page                                      the whole run; renews the tables of docs/benchmarks.md
+#   benchmarks/run.sh --page [--only TEXT]                        renews the pages' tables whose rows it has measured
 #   benchmarks/run.sh build                                       only builds what the whole run needs
 #   benchmarks/run.sh micro [arguments of BenchmarkDotNet]        the micro-benchmarks
 #   benchmarks/run.sh dry                                         everything once, to see that it still works; the
@@ -22,9 +22,6 @@ if [[ -z ${DOTNET_BENCHMARKS_NO_BUILD-} ]]; then
     for project in benchmarks/Quorum.Managed.Benchmarks src/Quorum.Managed.Cli; do
         dotnet build "$project" -c Release -v quiet
     done
-    if [[ ${1-} != micro && ${1-} != dry ]] && [[ $* != *--only* || $* == *lease* ]]; then
-        benchmarks/build-former.sh
-    fi
     if [[ ${1-} != micro ]] && hash clang ld.lld 2>/dev/null; then
         if [[ $* != *--only* || $* == *libquorum* ]]; then
             deploy/libquorum.sh artifacts/libquorum

@@ -23,7 +23,7 @@ internal static class ChildCommands
         switch (args)
         {
             case ["round-trip", var pairs, var warmUp, var calls, var daemon]:
-                RoundTrip(Number(pairs), Number(warmUp), Number(calls), Number(daemon));
+                RoundTrip(Number(pairs), TimeSpan.FromMilliseconds(Number(warmUp)), Number(calls), Number(daemon));
                 return 0;
             case ["memory", "native", var count]:
                 Memory(NativeConnection.Connect, connection => connection.GetQuorate(), Number(count));
@@ -60,23 +60,24 @@ internal static class ChildCommands
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     // Prints one line for each pair: p50 native and managed, p99 native and managed.
-    private static void RoundTrip(int pairs, int warmUp, int calls, int daemonPid)
+    private static void RoundTrip(int pairs, TimeSpan warmUp, int calls, int daemonPid)
     {
         using NativeConnection native = NativeConnection.Connect();
         using QuorumConnection managed = QuorumConnection.Connect();
-        for (int i = 0; i < warmUp; i++)
-        {
-            _ = native.GetQuorate();
-            _ = managed.GetQuorate();
-        }
-
         long[] ticks = new long[calls];
-        for (int pair = 0; pair < pairs; pair++)
+        List<string> lines = [];
+        foreach (int pair in WarmUp.ThenPairs(warmUp, pairs))
         {
             RoundTripMeasure.Figures n = RoundTripMeasure.Calls(native, ticks, daemonPid);
             RoundTripMeasure.Figures m = RoundTripMeasure.Calls(managed, ticks, daemonPid);
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{n.P50} {m.P50} {n.P99} {m.P99}"));
+            if (pair >= 0)
+            {
+                lines.Add(string.Create(CultureInfo.InvariantCulture, $"{n.P50} {m.P50} {n.P99} {m.P99}"));
+            }
         }
+
+        // Only now, because each line wakes the process that reads it.
+        lines.ForEach(Console.WriteLine);
     }
 
     // When it reads a line, opens connections and prints by how much this process's memory grew. Keeps the connections

@@ -13,7 +13,7 @@ internal static class Commands
         micro [arguments of BenchmarkDotNet]    the micro-benchmarks, for example: micro --filter '*RoundTrip*'
         paired [--quick] [--only TEXT] [--out DIRECTORY] [--page]
                                                 native and managed run by run; writes RESULTS.md and results/*.csv
-                                                --page also renews the tables of docs/benchmarks.md
+                                                --page also renews the pages' tables whose rows were all measured
         dry                                     every benchmark and measure once, to see that each still runs;
                                                 the figures mean nothing
         """;

@@ -19,7 +19,7 @@ internal static class AllocationMeasure
             "allocated per GetQuorateAsync, by all threads", "B", Goal.ManagedAtMost(0, "0 B"));
         Series dispatch = context.Add(
             "allocated per event dispatched to a callback", "B", Goal.ManagedAtMost(0, "0 B"));
-        for (int i = 0; i < plan.WarmUp; i++)
+        for (int i = 0; i < plan.LoopCalls; i++)
         {
             _ = native.GetQuorate();
             _ = managed.Connection.GetQuorate();

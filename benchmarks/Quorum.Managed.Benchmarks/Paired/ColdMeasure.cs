@@ -21,12 +21,7 @@ internal static class ColdMeasure
         Series p99 = context.Add($"cold call, {name}, p99", "us", Goal.None);
         long[] nativeTicks = new long[context.Plan.ColdCalls];
         long[] managedTicks = new long[context.Plan.ColdCalls];
-        for (int i = 0; i < context.Plan.WarmUp; i++)
-        {
-            _ = native.GetQuorate();
-            _ = managed.GetQuorate();
-        }
-
+        WarmUp.Repeat(context.Plan.WarmUpTime, () => native.GetQuorate(), () => managed.GetQuorate());
         for (int pair = 0; pair < context.Plan.Pairs; pair++)
         {
             for (int i = 0; i < context.Plan.ColdCalls; i++)

@@ -30,8 +30,7 @@ internal static class EventDrainMeasure
 
         void DrainBoth(Series series, int pairs, int events)
         {
-            // The first round is warm-up.
-            for (int pair = -1; pair < pairs; pair++)
+            foreach (int pair in WarmUp.ThenPairs(plan.WarmUpTime, pairs))
             {
                 native.TrackStart((uint)TrackFlags.ChangesOnly);
                 managed.Connection.TrackStart(TrackFlags.ChangesOnly);

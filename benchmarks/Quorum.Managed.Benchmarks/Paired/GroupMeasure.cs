@@ -57,8 +57,7 @@ internal static class GroupMeasure
                 size == 100 && transport == ClusterIpc.SharedMemory ? Goal.ManagedAtMost(1.2, "<= 1.2") : Goal.None);
             Series calls = context.Add($"messages of {size} B, {atOnce} in a call of ours, {name}, each", "us", fast);
 
-            // The first round is warm-up.
-            for (int pair = -1; pair < plan.Pairs; pair++)
+            foreach (int pair in WarmUp.ThenPairs(plan.WarmUpTime, plan.Pairs))
             {
                 int rounds = Math.Max(1, count / 10);
                 double nativeSingle = P50(rounds, () => Native(native, size, 1));

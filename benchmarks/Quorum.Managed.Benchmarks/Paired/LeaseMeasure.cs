@@ -5,8 +5,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Paired;
 
-// Leased monitors on three nodes at corosync's default timing. libquorum has no leases, so the other side of each pair
-// is version 0.4.0, whose leases sent no messages. benchmarks/run.sh builds it into a copy of this program.
+// Leased monitors on three nodes at corosync's default timing. libquorum has no leases, so nothing is compared.
 internal static class LeaseMeasure
 {
     private const int Stop = 19;
@@ -15,15 +14,15 @@ internal static class LeaseMeasure
 
     private static readonly (string Title, string Unit, Goal Goal)[] Rows =
     [
-        ("first yes", "s", Goal.AsFast),
+        ("first yes", "s", Goal.None),
         ("requests of one monitor a second", "/s", Goal.ManagedAtMost(12, "<= 12")),
-        ("processor time of its process a second", "ms", Goal.RatioAtMost(1.0 / 3)),
+        ("processor time of its process a second", "ms", Goal.None),
         ("least time left of a healthy lease", "s", new Goal(">= 2.6 s", static (left, _) => left >= 2.6)),
         ("time without a yes after the process has paused for 1 s", "ms", Goal.ManagedAtMost(0, "0")),
         ("time without a yes after the process has paused for 2 s", "ms", Goal.ManagedAtMost(0, "0")),
         ("processor time of a daemon a second, with ten leased processes on each node", "ms",
-            new Goal("<= 20 ms, or <= 1.0", static (time, ratio) => time <= 20 || ratio <= 1)),
-        ("time without a yes when another node dies", "s", Goal.RatioAtMost(1)),
+            Goal.ManagedAtMost(20, "<= 20 ms")),
+        ("time without a yes when another node dies", "s", Goal.None),
     ];
 
     public static IEnumerable<(string Label, string Title)> Titles =>
@@ -32,14 +31,10 @@ internal static class LeaseMeasure
     public static async Task RunAsync(PairedContext context)
     {
         await BenchCluster.DisposeAllAsync();
-        string own = typeof(LeaseMeasure).Assembly.Location;
-        string former = Path.Combine(Repository.Root, "artifacts", "benchmarks-0.4.0", Path.GetFileName(own));
-        double[]? before =
-            context.Plan != Plan.Dry && File.Exists(former) ? await MeasureAsync(former, context.Plan) : null;
-        double[] now = await MeasureAsync(own, context.Plan);
+        double[] figures = await MeasureAsync(context.Plan);
         for (int i = 0; i < Rows.Length; i++)
         {
-            context.Add(TitleOf(Rows[i].Title), Rows[i].Unit, Rows[i].Goal).Add(before?[i] ?? double.NaN, now[i]);
+            context.Add(TitleOf(Rows[i].Title), Rows[i].Unit, Rows[i].Goal).Add(double.NaN, figures[i]);
         }
     }
 
@@ -68,16 +63,16 @@ internal static class LeaseMeasure
         }
     }
 
-    private static string TitleOf(string row) => $"leases (native: version 0.4.0): {row}";
+    private static string TitleOf(string row) => $"leases: {row}";
 
     // The figures in the order of Rows.
-    private static async Task<double[]> MeasureAsync(string program, Plan plan)
+    private static async Task<double[]> MeasureAsync(Plan plan)
     {
         TimeSpan time = plan.MonitorTime * 5;
         await using CorosyncCluster cluster =
             await CorosyncCluster.StartAsync(new() { Nodes = 3, DefaultTiming = true, Realtime = false });
         CorosyncNode node = cluster.Node(1);
-        string[] command = ["dotnet", program, "child", "lease"];
+        string[] command = ChildCommands.Command("lease");
         await using NodeProcess child = node.Start(command);
         double firstYes = (await ReadAsync(child))[0];
 

@@ -9,11 +9,10 @@ namespace Quorum.Managed.Benchmarks.Paired;
 // The machine and the versions with which the figures were taken.
 internal sealed partial record Machine(IReadOnlyList<(string Name, string Value)> Facts)
 {
-    // The same facts for the manual.
+    // The main facts, which stand below each table of the pages.
     public string Sentence =>
-        $"Measured on {this["date"][..10]} with version {this["version"]} (commit {this["commit"]}). "
-        + $"Processor: {this["processor"]}. Memory: {this["memory"]}. {this["kernel"]}, {this[".NET"]}, "
-        + $"corosync {this["corosync"]}, libqb {this["libqb"]}. A system call takes {this["a system call"]} there.";
+        $"Measured on {this["date"][..10]} at commit {this["commit"]}: {this["processor"]}, {this[".NET"]}, "
+        + $"corosync {this["corosync"]}. A system call takes {this["a system call"]} there.";
 
     private string this[string name] => Facts.First(fact => fact.Name == name).Value;
 
@@ -32,11 +31,15 @@ internal sealed partial record Machine(IReadOnlyList<(string Name, string Value)
         ("load at the start", Read("/proc/loadavg").Split(' ')[0]),
     ]);
 
-    // The processors that this process may use, in the form of taskset -c.
-    public static string AllowedProcessors() =>
-        File.ReadLines("/proc/self/status")
+    // The processors that this process may use. Linux lists them like "0-3,8".
+    public static int[] AllowedProcessors() =>
+    [
+        .. File.ReadLines("/proc/self/status")
             .First(line => line.StartsWith("Cpus_allowed_list:", StringComparison.Ordinal))
-            .Split('\t')[1].Trim();
+            .Split('\t')[1].Split(',')
+            .Select(range => Array.ConvertAll(range.Split('-'), end => int.Parse(end, CultureInfo.InvariantCulture)))
+            .SelectMany(ends => Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)),
+    ];
 
     private static string Processor()
     {

@@ -1,19 +1,29 @@
 using System.Globalization;
 using System.Text;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Paired;
 
-// The tables of docs/benchmarks.md. Each row has the words of the page, and the title of its series.
+// The measured tables of the two pages on benchmarks. Each row has the words of the page, and the title of its series.
 internal sealed class Page(PairedContext context)
 {
     public const string Location = "docs/benchmarks.md";
+    private const string Appendix = "benchmarks/README.md";
 
     // What a user of the client cares about. The report begins with these rows too.
-    public static IReadOnlyList<(string Label, string Title)> First { get; } =
+    public static IReadOnlyList<(string Label, string Title)> First => [.. Loop, .. Client];
+
+    private static (string Label, string Title)[] Loop =>
     [
         ("`GetQuorate`, back to back", "getquorate back to back, shared memory, p50"),
-        ("the same, sockets", "getquorate back to back, socket, p50"),
+        ("the same, while another process keeps one of two processors busy", "one of two processors is busy, p50"),
+        ("the same, on an idle machine where corosync has real-time priority", "real-time daemon, p50"),
+        ("`GetQuorate` over sockets", "getquorate back to back, socket, p50"),
         ("`GetQuorateAsync`, back to back", "getquorate asynchronous (native: synchronous), shared memory, p50"),
+    ];
+
+    private static (string Label, string Title)[] Client =>
+    [
         ("`GetQuorate` after a pause of 5 ms", "cold call, shared memory, p50"),
         ("calls a second, 8 threads on one connection (libquorum uses eight connections)",
             "throughput, 8 threads, one connection (native: a handle each)"),
@@ -61,8 +71,17 @@ internal sealed class Page(PairedContext context)
 
     // The titles of the rows that this run has not measured.
     public IEnumerable<string> Missing =>
-        First.Concat(More).Concat(Many).Concat(LeaseMeasure.Titles).Concat(Libquorum)
-            .Select(row => row.Title).Where(title => Find(title) is null);
+        Tables.SelectMany(table => table.Rows).Select(row => row.Title).Where(title => Find(title) is null);
+
+    private (string File, string Name, (string Label, string Title)[] Rows)[] Tables =>
+    [
+        (Location, "loop", Loop),
+        (Location, "client", Client),
+        (Location, "leases", [.. LeaseMeasure.Titles]),
+        (Location, "libquorum", Libquorum),
+        (Appendix, "more", More),
+        (Appendix, "many", Many),
+    ];
 
     private (string Label, string Title)[] Many =>
     [
@@ -85,39 +104,48 @@ internal sealed class Page(PairedContext context)
     public Series? Find(string title) =>
         context.Series.FirstOrDefault(series => series.Title == title && series.Pairs.Count > 0);
 
-    // Replaces what stands between each <!-- measured NAME --> and the next <!-- end -->.
-    public string Renew(string page, Machine machine)
+    // Replaces what stands between <!-- measured NAME --> and the next <!-- end -->, if this run has measured all rows
+    // of that table. Each table says when and where it was measured. The pages are written below the given folder.
+    // Returns the names of the tables that are new.
+    public List<string> Renew(Machine machine, string folder)
     {
-        (string Name, string Text)[] parts =
-        [
-            ("machine", machine.Sentence + "\n"),
-            ("first", Table(First)),
-            ("more", Table(More)),
-            ("many", Table(Many)),
-            ("leases", Table(LeaseMeasure.Titles, other: "0.4.0")),
-            ("libquorum", Table(Libquorum)),
-        ];
-        foreach ((string name, string text) in parts)
+        List<string> renewed = [];
+        foreach (string file in (string[])[Location, Appendix])
         {
-            if (page.Split($"<!-- measured {name} -->\n") is not [string before, string rest]
-                || rest.Split("<!-- end -->", 2) is not [_, string after])
+            string page = File.ReadAllText(Path.Combine(Repository.Root, file));
+            foreach ((_, string name, (string Label, string Title)[] rows) in Tables.Where(table => table.File == file))
             {
-                throw new InvalidDataException($"{Location} needs one <!-- measured {name} --> with its <!-- end -->.");
+                string start = $"<!-- measured {name} -->";
+                if (page.Split(start) is not [string before, string rest]
+                    || rest.Split("<!-- end -->", 2) is not [_, string after])
+                {
+                    throw new InvalidDataException($"{file} needs one {start} with its <!-- end -->.");
+                }
+
+                if (rows.All(row => Find(row.Title) is not null))
+                {
+                    page = $"{before}{start}\n\n{Table(rows)}\n{machine.Sentence}\n\n<!-- end -->{after}";
+                    renewed.Add(name);
+                }
             }
 
-            page = $"{before}<!-- measured {name} -->\n\n{text}\n<!-- end -->{after}";
+            string target = Path.Combine(folder, file);
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.WriteAllText(target, page);
         }
 
-        return page;
+        return renewed;
     }
 
-    private string Table(IEnumerable<(string Label, string Title)> rows, string other = "libquorum")
+    private string Table((string Label, string Title)[] rows)
     {
-        StringBuilder text = new($"| | {other} | here | ratio |\n|---|--:|--:|--:|\n");
+        bool compares = rows.Any(row => !double.IsNaN(Find(row.Title)!.Native));
+        StringBuilder text =
+            new(compares ? "| | libquorum | here | ratio |\n|---|--:|--:|--:|\n" : "| | here |\n|---|--:|\n");
         foreach ((string label, string title) in rows)
         {
-            string figures = Find(title) is { } series ? Report.FiguresWithRange(series) : " | not measured | ";
-            text.Append(CultureInfo.InvariantCulture, $"| {label} | {figures} |\n");
+            string cells = Report.FiguresWithRange(Find(title)!);
+            text.Append(CultureInfo.InvariantCulture, $"| {label} | {(compares ? cells : cells.Trim(' ', '|'))} |\n");
         }
 
         return text.Replace("|  |", "| |").ToString();

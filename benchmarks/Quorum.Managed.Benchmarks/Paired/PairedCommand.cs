@@ -10,8 +10,10 @@ internal static class PairedCommand
     [
         ("round-trip-shared-memory", context => RoundTripMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("round-trip-socket", context => RoundTripMeasure.RunAsync(context, ClusterIpc.Socket)),
-        ("pinned-shared-memory", context => PinnedMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
-        ("pinned-socket", context => PinnedMeasure.RunAsync(context, ClusterIpc.Socket)),
+        ("round-trip-busy", SchedulingMeasure.BesideBusyProcessAsync),
+        ("round-trip-real-time", SchedulingMeasure.WithRealTimeDaemonAsync),
+        ("pinned-shared-memory", context => SchedulingMeasure.OnOneProcessorAsync(context, ClusterIpc.SharedMemory)),
+        ("pinned-socket", context => SchedulingMeasure.OnOneProcessorAsync(context, ClusterIpc.Socket)),
         ("cold-shared-memory", context => ColdMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("cold-socket", context => ColdMeasure.RunAsync(context, ClusterIpc.Socket)),
         ("wait", WaitMeasure.RunAsync),
@@ -66,9 +68,9 @@ internal static class PairedCommand
             }
         }
 
-        if (renewsPage && (plan != Plan.Full || only is not null))
+        if (renewsPage && plan != Plan.Full)
         {
-            await Console.Error.WriteLineAsync("paired: --page needs the whole run, without --quick and --only.");
+            await Console.Error.WriteLineAsync("paired: --page needs the full size, without --quick.");
             return 64;
         }
 
@@ -93,18 +95,24 @@ internal static class PairedCommand
         await BenchCluster.DisposeAllAsync();
         Report.Write(context, machine, folder, string.Join(' ', ["paired", .. args]));
         Progress.Say($"written: {Path.Combine(folder, Report.FileName)}");
+        Page page = new(context);
+        List<string> renewed = page.Renew(machine, renewsPage ? Repository.Root : Path.Combine(folder, "pages"));
         if (renewsPage)
         {
-            string page = Path.Combine(Repository.Root, Page.Location);
-            File.Copy(Path.Combine(folder, Report.PageName), page, overwrite: true);
-            Progress.Say($"written: {page}");
+            if (renewed.Count == 0)
+            {
+                Progress.Say("no table was renewed, because each has rows that this run has not measured");
+                return 1;
+            }
+
+            Progress.Say($"renewed tables: {string.Join(", ", renewed)}");
         }
 
         // If nothing was skipped, a row without a figure names a series that no longer exists.
-        string[] missing = [.. new Page(context).Missing];
-        if (missing.Length > 0 && (renewsPage || (only is null && context.Skipped.Count == 0)))
+        string[] missing = [.. page.Missing];
+        if (missing.Length > 0 && only is null && (renewsPage || context.Skipped.Count == 0))
         {
-            Progress.Say($"{Page.Location} has rows that were not measured: {string.Join("; ", missing)}");
+            Progress.Say($"the pages have rows that were not measured: {string.Join("; ", missing)}");
             return 1;
         }
 

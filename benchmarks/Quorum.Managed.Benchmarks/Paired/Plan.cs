@@ -1,10 +1,13 @@
 namespace Quorum.Managed.Benchmarks.Paired;
 
 // The size of a run. Pairs counts the native and managed runs that alternate; the other counts are per run.
+// getquorate in a loop has more and shorter runs, so that a process that wakes up meanwhile spoils only a few of them.
 internal sealed record Plan(
     string Name,
     int Pairs,
-    int WarmUp,
+    int LoopPairs,
+    int LoopCalls,
+    TimeSpan WarmUpTime,
     int Calls,
     int ColdCalls,
     TimeSpan ThreadTime,
@@ -26,7 +29,9 @@ internal sealed record Plan(
     public static Plan Full { get; } = new(
         "full",
         Pairs: 7,
-        WarmUp: 3000,
+        LoopPairs: 31,
+        LoopCalls: 4000,
+        WarmUpTime: TimeSpan.FromSeconds(3),
         Calls: 10_000,
         ColdCalls: 100,
         ThreadTime: TimeSpan.FromMilliseconds(200),
@@ -65,7 +70,9 @@ internal sealed record Plan(
     public static Plan Dry { get; } = new(
         "dry",
         Pairs: 1,
-        WarmUp: 20,
+        LoopPairs: 1,
+        LoopCalls: 50,
+        WarmUpTime: TimeSpan.FromMilliseconds(10),
         Calls: 50,
         ColdCalls: 3,
         ThreadTime: TimeSpan.FromMilliseconds(10),

@@ -4,11 +4,10 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Paired;
 
-// Writes RESULTS.md, and beside it results/MEASURE.csv with each pair, and the manual's page with the new figures.
+// Writes RESULTS.md, and beside it results/MEASURE.csv with each pair.
 internal static class Report
 {
     public const string FileName = "RESULTS.md";
-    public const string PageName = "benchmarks.md";
 
     // Pairs scatter if the largest result is more than this many times the least. The page names this number.
     private const double Scatter = 1.5;
@@ -23,8 +22,6 @@ internal static class Report
         }
 
         File.WriteAllText(Path.Combine(folder, FileName), Table(context, machine, arguments));
-        string page = File.ReadAllText(Path.Combine(Repository.Root, Page.Location));
-        File.WriteAllText(Path.Combine(folder, PageName), new Page(context).Renew(page, machine));
     }
 
     // The same cells as Figures. If the pairs scatter, the range follows the ratio, or else the managed figure.

@@ -22,7 +22,7 @@ internal static class RoundTripMeasure
             node.Network.Run(static () => QuorumConnection.Connect(new() { WaitStrategy = WaitStrategy.Blocking }));
 
         // Over sockets, the system calls of both ends take most of the time, and our client spends the rest spinning.
-        Goal fast = Goal.RatioAtMost(socket ? 1 : 0.5);
+        Goal fast = Goal.RatioAtMost(socket ? 1 : 0.3);
         Series p50 = context.Add($"getquorate back to back, {name}, p50", "us", fast);
         Series p99 = context.Add($"getquorate back to back, {name}, p99", "us", Goal.None);
         Series client = context.Add(
@@ -33,21 +33,18 @@ internal static class RoundTripMeasure
         Series blockingClient =
             context.Add($"client CPU per 100 k calls with WaitStrategy.Blocking, {name}", "s", Goal.None);
 
-        long[] ticks = new long[plan.Calls];
-        _ = Calls(native, ticks.AsSpan(0, Math.Min(plan.WarmUp, plan.Calls)), node.Pid);
-        for (int i = 0; i < plan.WarmUp; i++)
-        {
-            _ = managed.GetQuorate();
-            _ = await managed.GetQuorateAsync();
-            _ = blocking.GetQuorate();
-        }
-
-        for (int pair = 0; pair < plan.Pairs; pair++)
+        long[] ticks = new long[plan.LoopCalls];
+        foreach (int pair in WarmUp.ThenPairs(plan.WarmUpTime, plan.LoopPairs))
         {
             Figures n = Calls(native, ticks, node.Pid);
             Figures m = Calls(managed, ticks, node.Pid);
             double a = await CallsAsync(managed, ticks);
             Figures b = Calls(blocking, ticks, node.Pid);
+            if (pair < 0)
+            {
+                continue;
+            }
+
             p50.Add(n.P50, m.P50);
             p99.Add(n.P99, m.P99);
             client.Add(n.Client, m.Client);

@@ -37,13 +37,7 @@ internal static class ServicesMeasure
             () => native.Get("runtime.config.totem.token\0"u8), () => _ = cmap.GetUInt64(Key),
             () => _ = native.Count("bench.\0"u8), () => _ = cmap.ListKeys(Prefix).Count(),
         ];
-        foreach (Action call in calls)
-        {
-            Repeat(call, plan.WarmUp / CallsOfOneList);
-        }
-
-        Repeat(calls[1], plan.WarmUp);
-        Repeat(calls[3], plan.WarmUp);
+        WarmUp.Repeat(plan.WarmUpTime, calls);
         for (int pair = 0; pair < plan.Pairs; pair++)
         {
             int lists = Math.Max(1, plan.Calls / CallsOfOneList);

@@ -37,7 +37,7 @@ internal static class ThreadsMeasure
                         "/s",
                         Goal.None)
                     : null;
-                _ = Run(_ => connections[0].GetQuorate);
+                WarmUp.Repeat(plan.WarmUpTime, () => Run(_ => connections[0].GetQuorate));
                 for (int pair = 0; pair < plan.Pairs; pair++)
                 {
                     (double native, double nativeSleeps) = Run(i => handles[i].GetQuorate);
