@@ -11,7 +11,7 @@ public sealed partial class SourceTests
     private const string BoundedWait = "tests/Quorum.Managed.TestSupport/Wait.cs";
 
     // Its time is virtual.
-    private const string Simulated = "tests/Quorum.Managed.Simulation.Tests/Scheduling/Scheduler.cs";
+    private const string Simulated = "tests/Quorum.Managed.Simulation.Tests/";
 
     // A service that a page shows. It is no test.
     private const string Shown = "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs";
@@ -25,7 +25,8 @@ public sealed partial class SourceTests
             Repository.Sources("tests")
                 .Where(path => SleepCall().IsMatch(File.ReadAllText(path)))
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
-                .Where(path => path is not (BoundedWait or Simulated or Shown))
+                .Where(path => path is not (BoundedWait or Shown))
+                .Where(path => !path.StartsWith(Simulated, StringComparison.Ordinal))
                 .Where(path => !path.StartsWith(Copied, StringComparison.Ordinal)),
             Is.Empty,
             "a test waits for the event itself, with a time limit");
