@@ -21,11 +21,7 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
         XElement cib, PacemakerView pacemaker, IReadOnlyList<ServiceChange> changes, string[] leaving)
     {
         StringComparer same = StringComparer.Ordinal;
-        string[] staying =
-        [
-            .. pacemaker.AllNodes.Where(static node => node.IsOnline).Select(static node => node.Name)
-                .Except(leaving, same),
-        ];
+        string[] staying = [.. OnlineNodesOf(pacemaker).Except(leaving, same)];
         ServiceChange[] acting = [.. changes.Where(static change => change.IsNoticeable)];
         Dictionary<string, string[]?> calls = pacemaker.Services.Select(static one => one.Agent).Distinct(same)
             .ToDictionary(static agent => agent, AttributeCallsOf, same);
@@ -38,15 +34,12 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
         HashSet<string> keepers = [.. setters.Where(static one => one.Key is not null).SelectMany(static ids => ids)];
         bool maySetAny = acting.Any(one => calls[one.Service.Agent] is not [] && !keepers.Contains(one.Service.Name));
         List<string> unset = [];
-        Dictionary<string, string[]> nodesByName = new(same);
-        foreach (string name in Cib.Constraints(cib).SelectMany(one => UsedBy(cib, one)).Distinct(same))
-        {
-            if (NodesOf(name).Intersect(staying, same).ToArray() is [_, ..] nodes)
-            {
-                nodesByName[name] = nodes;
-            }
-        }
-
+        Dictionary<string, string[]> nodesByName = Cib.Constraints(cib)
+            .SelectMany(constraint => UsedBy(cib, constraint))
+            .Distinct(same)
+            .Select(name => (name, nodes: NodesOf(name).Intersect(staying, same).ToArray()))
+            .Where(static one => one.nodes.Length > 0)
+            .ToDictionary(same);
         return new ChangingAttributes(cib, nodesByName) { Unset = unset };
 
         bool Sets(string agent, string name) => calls[agent]?.Contains(name, same) == true;
@@ -146,6 +139,9 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
         string? Parameter(string name) =>
             Cib.ValueOf(primitive, "instance_attributes", name) ?? Cib.ValueOf(template, "instance_attributes", name);
     }
+
+    private static IEnumerable<string> OnlineNodesOf(PacemakerView pacemaker) =>
+        pacemaker.AllNodes.Where(static node => node.IsOnline).Select(static node => node.Name);
 
     private static IEnumerable<string> NodesWithActions(ServiceChange change)
     {

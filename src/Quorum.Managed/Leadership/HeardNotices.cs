@@ -7,7 +7,7 @@ namespace Quorum.Managed;
 // process on its node. Thread-safe.
 //
 // A long lifetime is for the forming of a ring, when no message is delivered. A leader that hangs loses its term much
-// earlier. To tell the two apart, this process sends probes to the board: if they come back, the leader could speak too.
+// earlier. To tell the two apart, this process sends probes: if they come back, the leader could speak too.
 internal sealed class HeardNotices : IDisposable
 {
     // After a new ring, a probe can overtake the leader's notice.

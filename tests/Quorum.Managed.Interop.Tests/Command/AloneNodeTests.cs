@@ -60,7 +60,8 @@ public sealed class AloneNodeTests : CorosyncFixture
     [Test]
     public async Task Status_offers_to_force_quorum_only_while_the_interface_works()
     {
-        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new CorosyncClusterOptions { Nodes = 3 });
+        await using CorosyncCluster cluster =
+            await CorosyncCluster.StartAsync(new CorosyncClusterOptions { Nodes = 3 });
         CorosyncNode node = cluster.Node(1);
         await node.SucceedAsync("sh", "-ec", Machine);
         await cluster.PartitionAsync("1", "2 3");
@@ -75,7 +76,8 @@ public sealed class AloneNodeTests : CorosyncFixture
         {
             using CancellationTokenSource limit = new(Wait.Bound);
             string output;
-            while (!(output = (await QuorumCli.RunAsync(node, "status")).Output).Contains(words, StringComparison.Ordinal))
+            while (!(output = (await QuorumCli.RunAsync(node, "status")).Output)
+                .Contains(words, StringComparison.Ordinal))
             {
                 Assert.That(limit.IsCancellationRequested, Is.False, output);
                 await Wait.BeforeAskingAgainAsync();

@@ -50,7 +50,8 @@ public sealed class ConstraintFormTests
 
     [TestCase(Dummy, 0, Moves)]
     [TestCase("class='ocf' provider='unreadable' type='web'", 2, "give one node a permanent value")]
-    public async Task Attribute_that_no_node_has_counts_only_if_an_agent_may_set_it(string agent, int code, string words)
+    public async Task Attribute_that_no_node_has_counts_only_if_an_agent_may_set_it(
+        string agent, int code, string words)
     {
         CommandResult result = await AskAsync(
             Forecast, $"<primitive id='web' {agent}/>", Location("rsc='web'", "score='-INFINITY'", "drain"));

@@ -66,7 +66,9 @@ public sealed class LeaderBoardTests : SimulatorFixture
             }
 
             await Wait.UntilAsync(
-                () => isOfName ? observer.Leader?.NodeName == "new" : observer.Leader?.Since == DateTimeOffset.UnixEpoch,
+                () => isOfName
+                    ? observer.Leader?.NodeName == "new"
+                    : observer.Leader?.Since == DateTimeOffset.UnixEpoch,
                 $"the change at answer {strike}");
         }
     }
