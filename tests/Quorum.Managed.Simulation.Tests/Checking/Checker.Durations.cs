@@ -12,11 +12,12 @@ internal sealed partial class Checker
     private static TimeSpan HoldOf(UserProcess process) => process.LeaseDuration > Hold ? process.LeaseDuration : Hold;
 
     // The one case in which two may lead: the process with the shorter duration joined the candidates when the other
-    // one was cut off already. Both are connections to the candidates.
+    // one was cut off already, and has never heard it. Both are connections to the candidates.
     private static bool AreUnmet(Session? one, Session? other) => IsUnmet(one, other) || IsUnmet(other, one);
 
     private static bool IsUnmet(Session? shorter, Session? longer) => shorter is not null && longer is CpgSession leader
-        && shorter.Client.Process.LeaseDuration < leader.Client.Process.LeaseDuration && !leader.Met.Contains(shorter);
+        && shorter.Client.Process.LeaseDuration < leader.Client.Process.LeaseDuration
+        && !leader.Met.Contains(shorter) && !shorter.Client.LeadersHeard.Contains(leader);
 
     // The latest end of the lease on which this client's work rests. isRelied: its work has a grace before that end.
     private Moment LeaseEnds(Client client, bool isRelied = false) => !client.IsElection

@@ -105,6 +105,9 @@ internal sealed class Client(UserProcess process, string name)
 
     public (Client Client, int Joins)[] ClaimAudience { get; set; } = [];
 
+    // The connections of the leaders whose messages it has read.
+    public HashSet<Session> LeadersHeard { get; } = [];
+
     // Its last connection to that group.
     public CpgSession? Candidate { get; set; }
 

@@ -252,7 +252,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
             (session as CpgSession)?.TellMessage(
                 sender,
                 message,
-                holds ? () => (Client.HeldSince, Client.MessagesBack) = (sentAt, Client.MessagesBack + 1) : null);
+                holds ? () => (Client.HeldSince, Client.MessagesBack) = (sentAt, Client.MessagesBack + 1)
+                : word == ElectionWord.Lead ? () => session.Client.LeadersHeard.Add(this)
+                : null);
         }
     }
 }
