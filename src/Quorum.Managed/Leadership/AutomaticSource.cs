@@ -3,9 +3,11 @@ namespace Quorum.Managed;
 // LeaderSource.Automatic: Pacemaker where it runs, and an election elsewhere. Once this process has seen Pacemaker it
 // never elects again, because a restart of Pacemaker would otherwise make two leaders of one.
 internal sealed class AutomaticSource(
-    ILeaderSource pacemaker, ILeaderSource election, IPacemakerPresence presence, TimeProvider time) : ILeaderSource
+    string name, ILeaderSource pacemaker, ILeaderSource election, IPacemakerPresence presence, TimeProvider time)
+    : ILeaderSource
 {
     private bool _isPacemakers;
+    private bool _hasWarned;
 
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
@@ -25,6 +27,15 @@ internal sealed class AutomaticSource(
                 await Task.Delay(ElectionRule.Longest, time, cancellationToken).ConfigureAwait(false);
                 _isPacemakers = true;
             }
+        }
+
+        if (!_hasWarned)
+        {
+            _hasWarned = true;
+            candidacy.Warn(
+                $"Pacemaker was found, so it chooses the leader of '{name}'. If you want that, it is safer to set "
+                + "Source to Pacemaker (quorum exec: --leader-source pacemaker). Otherwise a process that starts while "
+                + "Pacemaker is stopped can elect a second leader.");
         }
 
         return await pacemaker.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false);

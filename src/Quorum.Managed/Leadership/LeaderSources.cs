@@ -16,8 +16,9 @@ internal static class LeaderSources
             case LeaderSource.Automatic when options.LeaseDuration is not null:
                 return new ElectionSource(name, options, time);
             default:
-                PacemakerPresence presence = new(options, time);
+                PacemakerPresence presence = new(name, options, time);
                 return new AutomaticSource(
+                    name,
                     new PacemakerSource(name, options, time),
                     new ElectionSource(name, options, time, presence),
                     presence,

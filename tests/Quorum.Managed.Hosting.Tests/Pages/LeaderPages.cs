@@ -7,7 +7,7 @@ internal static class LeaderPages
 {
     public static async Task LeadAsync(Func<ulong, CancellationToken, Task> writeInvoicesAsync, CancellationToken stop)
     {
-        await using LeaderElection election = new("billing");
+        await using LeaderElection election = new("billing", new() { Source = LeaderSource.Pacemaker });
         await election.RunWhileLeaderAsync(
             async (term, lost) =>
             {

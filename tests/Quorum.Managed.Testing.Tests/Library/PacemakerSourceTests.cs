@@ -9,6 +9,7 @@ namespace Quorum.Managed.Testing.Tests;
 public sealed class PacemakerSourceTests : SimulatorFixture
 {
     private static readonly CmapValue Chosen = CmapValue.Of("version=1 token=7 since=1");
+    private static readonly CpgMember Candidate = new(new NodeId(2), 99, CpgReason.NodeUp);
 
     private string Key => ElectionGroups.NamedByPacemaker(Name);
 
@@ -58,7 +59,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await using CpgConnection groups = await CpgConnection.ConnectAsync(At(1));
         Refuses = (_, id) => id == CpgMembershipRequest.ResponseId && ++looks == 1 ? CorosyncError.Access : null;
 
-        PacemakerPresence presence = new(OptionsAt(1), Time);
+        PacemakerPresence presence = new(Name, OptionsAt(1), Time);
         Task watching = presence.WatchAsync(groups, CancellationToken.None);
         await PassUntilAsync(() => watching.IsCompleted, "the end of the watch");
         await watching;
@@ -117,6 +118,149 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         Assert.That(
             looks.Last().At - looks.Last(static look => look.HasSeenIt).At, Is.AtLeast(TimeSpan.FromSeconds(2.6)));
     }
+
+    [TestCase("Pacemaker has stopped")]
+    [TestCase("lost quorum")]
+    [TestCase("corosync")]
+    public async Task Whoever_hears_of_the_loss_finds_its_reason_which_then_stays(string reason)
+    {
+        ILeaderTerm term = await LeadPromptlyAsync();
+        TaskCompletionSource<string?> found = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = term.Lost.Register(() => found.SetResult(term.EndReason));
+        Action fault = reason switch
+        {
+            "corosync" => () => Nodes.Cluster.Kill(1),
+            "lost quorum" => () => Nodes.Cluster.Partition([1], [2, 3]),
+            _ => () => Nodes[1].SetKey(Key, null),
+        };
+        fault();
+        string? first = await Wait.ForAsync(found.Task);
+        await term.EndAsync(staysCandidate: false);
+        Assert.That(first, Does.Contain(reason).And.EqualTo(term.EndReason));
+    }
+
+    [Test]
+    public async Task Term_that_is_given_up_is_lost_before_others_may_lead_and_blames_nothing()
+    {
+        ILeaderTerm term = await LeadPromptlyAsync();
+        bool wasInGroup = false;
+        _ = term.Lost.Register(() => wasInGroup = term.Presence is { IsClosed: false });
+        await term.EndAsync(staysCandidate: false);
+        Assert.That((wasInGroup, term.EndReason), Is.EqualTo((true, (string?)null)));
+    }
+
+    // The agent has found the group empty, so another node may lead already.
+    [Test]
+    public Task Key_that_is_removed_during_the_join_gives_no_term() =>
+        AssertNoTermAsync(duringJoin: () => Nodes[1].SetKey(Key, null));
+
+    // That candidate has found the group empty, so it may claim the lead.
+    [Test]
+    public Task Candidate_of_an_election_that_appears_during_the_join_prevents_the_term() =>
+        AssertNoTermAsync(duringJoin: () => ChangeCandidates(left: [], joined: [Candidate]));
+
+    // The agent waits for each member, also for one that is suspended just after its join.
+    [Test]
+    public async Task Second_process_of_the_chosen_node_does_not_join_the_group()
+    {
+        await using CpgConnection first = await JoinAsync(1, Key);
+        int joins = 0;
+        await AssertNoTermAsync(duringJoin: () => joins++);
+        Assert.That(joins, Is.Zero);
+    }
+
+    [Test]
+    public async Task Term_of_a_candidate_that_has_gone_counts_from_the_answer_and_not_from_the_question()
+    {
+        ChangeCandidates(left: [], joined: [Candidate]);
+        int joins = 0;
+        Moment? answered = null;
+        Refuses = (service, id) =>
+        {
+            if (service == "cpg" && id == CpgJoinRequest.ResponseId && ++joins == 2)
+            {
+                ChangeCandidates(left: [Candidate], joined: []);
+            }
+            else if (service == "cpg" && id == CpgMembershipRequest.ResponseId && joins == 2 && answered is null)
+            {
+                Time.Advance(ElectionRule.Longest * 0.7);
+                answered = Time.Now();
+            }
+
+            return null;
+        };
+        Nodes[1].SetKey(Key, Chosen);
+        Task<ILeaderTerm> leading =
+            new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(new(0, null, static _ => { }), default);
+        await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
+        await (await leading).EndAsync(staysCandidate: false);
+        Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest));
+    }
+
+    [Test]
+    public async Task Change_of_the_key_that_overtakes_the_answer_is_not_missed()
+    {
+        await using LeaderKeyFollower follower = await LeaderKeyFollower.ConnectAsync(Name, At(1), default);
+        Task heard = follower.Changed;
+        bool hasOvertaken = false;
+        Refuses = (_, _) =>
+        {
+            Refuses = null;
+            Nodes[1].SetKey(Key, Chosen);
+            hasOvertaken = heard.Wait(Wait.Bound);
+            return null;
+        };
+        (string? text, Task changed) = await follower.WatchAsync(default);
+        Assert.That((hasOvertaken, text is null, changed.IsCompleted), Is.EqualTo((true, true, true)));
+    }
+
+    private void ChangeCandidates(CpgMember[] left, CpgMember[] joined)
+    {
+        lock (Nodes.Cluster.Mutex)
+        {
+            Nodes.Cluster.Services.OfType<CpgService>().First().Change(ElectionGroups.Candidates(Name), left, joined);
+        }
+    }
+
+    // The source reports once at its start, and once after each attempt.
+    private async Task AssertNoTermAsync(Action duringJoin)
+    {
+        using CancellationTokenSource stop = new();
+        Refuses = (service, id) =>
+        {
+            if (service == "cpg" && id == CpgJoinRequest.ResponseId)
+            {
+                duringJoin();
+            }
+
+            return null;
+        };
+        Nodes[1].SetKey(Key, Chosen);
+        ConcurrentQueue<Exception?> reports = [];
+        Task leading =
+            new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(new(0, null, reports.Enqueue), stop.Token);
+        await PassShortWaitsUntilAsync(() => reports.Count > 1, "the end of an attempt");
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+    }
+
+    private async Task<ILeaderTerm> LeadPromptlyAsync()
+    {
+        Nodes[1].SetKey(Key, Chosen);
+        PacemakerSource source = new(Name, OptionsAt(1), Time);
+        Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None);
+        await PassShortWaitsUntilAsync(() => leading.IsCompleted, "the term");
+        return await leading;
+    }
+
+    // Lets only the monitor's first wait pass. A clock that runs ahead could end the term for a reason of its own.
+    private Task PassShortWaitsUntilAsync(Func<bool> condition, string what) => Wait.UntilAsync(
+        () =>
+        {
+            Time.Advance(Time.IsArmed(TimeSpan.Zero, GapJudge.RecordingTime) ? GapJudge.RecordingTime : TimeSpan.Zero);
+            return condition();
+        },
+        what);
 
     private Task<ILeaderTerm> LeadAsync()
     {

@@ -82,7 +82,41 @@ public sealed class AutomaticSourceTests
         Assert.That((await Wait.ForAsync(source.LeadAsync(candidacy, CancellationToken.None))).Token, Is.EqualTo(2));
     }
 
-    private AutomaticSource Create(Presence presence) => new(_pacemaker, _election, presence, _time);
+    [Test]
+    public async Task Wait_for_the_writes_of_an_elected_leader_does_not_count_if_it_was_cancelled()
+    {
+        using CancellationTokenSource stop = new();
+        Presence presence = new(decides: false);
+        AutomaticSource source = Create(presence);
+        Candidacy candidacy = new(0, null, static _ => { });
+        _pacemaker.Give(token: 1);
+        presence.Appear();
+        Task first = source.LeadAsync(candidacy, stop.Token);
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
+
+        Task<ILeaderTerm> second = source.LeadAsync(candidacy, CancellationToken.None);
+        Assert.That(second.IsCompleted, Is.False);
+        _time.Advance(ElectionRule.Longest);
+        _ = await Wait.ForAsync(second);
+    }
+
+    [TestCase(true, 1)]
+    [TestCase(false, 0)]
+    public async Task Process_that_follows_Pacemaker_is_told_once_to_set_the_source(bool decides, int count)
+    {
+        List<string> warnings = [];
+        AutomaticSource source = Create(new Presence(decides));
+        for (ulong token = 1; token <= 2; token++)
+        {
+            (decides ? _pacemaker : _election).Give(token);
+            _ = await source.LeadAsync(new(0, null, static _ => { }) { Warn = warnings.Add }, CancellationToken.None);
+        }
+
+        Assert.That(warnings, Has.Count.EqualTo(count).And.All.Contains("set Source to Pacemaker"));
+    }
+
+    private AutomaticSource Create(Presence presence) => new("billing", _pacemaker, _election, presence, _time);
 
     // Lets the time pass for which writes of an elected leader can be under way.
     private async Task<ILeaderTerm> LeadAsync(AutomaticSource source)

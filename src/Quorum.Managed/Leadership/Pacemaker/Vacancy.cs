@@ -1,0 +1,54 @@
+namespace Quorum.Managed;
+
+// Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
+internal sealed class Vacancy(string name, LeaderElectionOptions options, Candidacy candidacy)
+{
+    private bool _hasPacemakerRun;
+    private bool _wasVacant;
+
+    // Null if a process leads, or may be about to.
+    private string? _reason;
+
+    private string NoPacemaker => options.Source == LeaderSource.Pacemaker
+        ? $"Pacemaker has to choose the leader of '{name}', and does not run on any node that this one reaches. Start "
+            + "Pacemaker, or reconnect this node"
+        : $"Pacemaker has to choose the leader of '{name}', because this process has seen it, but no longer runs on "
+            + "any node that this one reaches. Start Pacemaker. If it is gone from all nodes for good, restart this "
+            + "process, which can then elect";
+
+    private string NoProcess =>
+        $"Pacemaker runs and has to choose the leader of '{name}', but no process leads on the nodes that this one "
+        + "reaches. See in 'crm_mon -1r' whether a resource ocf:quorum:leader of this name exists and is started, and "
+        + "run this program on its node"
+        + (options.Source == LeaderSource.Pacemaker
+            ? ""
+            : ". If you want no such resource, restart all candidates with Source set to Election (quorum exec: "
+                + "--leader-source election)");
+
+    public async Task LookAndReportAsync(CancellationToken cancellationToken)
+    {
+        CpgConnection groups = await options.Connector!
+            .ConnectAsync(stop => PacemakerPresence.ConnectToAskAsync(options.Connection, stop), cancellationToken)
+            .ConfigureAwait(false);
+        await using (groups.ConfigureAwait(false))
+        {
+            bool runs = await PacemakerPresence.RunsAsync(groups, cancellationToken).ConfigureAwait(false);
+            bool isVacant = runs && await groups
+                .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false) is [];
+
+            // Nobody leads for a moment in each handover, so one look is not enough.
+            _reason = !runs ? NoPacemaker : isVacant && _wasVacant ? NoProcess : null;
+            _wasVacant = isVacant;
+            _hasPacemakerRun |= runs;
+        }
+
+        Report();
+    }
+
+    // Reports the last look. A Pacemaker that is missing from the start is an error. One that stops is only a wait.
+    public void Report()
+    {
+        candidacy.Waits(_hasPacemakerRun ? _reason : null);
+        candidacy.Report(_hasPacemakerRun ? null : new InvalidOperationException(_reason + "."));
+    }
+}

@@ -1,0 +1,83 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed.Testing.Tests;
+
+// What a candidate with LeaderSource.Automatic does and says while Pacemaker gives it no term.
+public sealed class WaitForPacemakerTests : SimulatorFixture
+{
+    private const string Controllers = "crmd\0";
+    private const string TwoNode = "quorum.two_node";
+
+    private static readonly CmapValue Chosen = CmapValue.Of("version=1 token=7 since=1");
+
+    private volatile Exception? _error;
+    private volatile string? _wait;
+
+    private string? Reason => _error?.Message ?? _wait;
+
+    private string Key => ElectionGroups.NamedByPacemaker(Name);
+
+    [Test]
+    public async Task Candidate_elects_after_a_reload_has_removed_two_node()
+    {
+        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
+        Task<ILeaderTerm> leading = LeadAsync();
+        await SaysAsync("has 3 nodes, and 'two_node: 1' is left over");
+        Nodes[1].SetKey(TwoNode, null);
+        Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Election));
+    }
+
+    [Test]
+    public async Task Candidate_that_has_seen_Pacemaker_does_not_elect_after_that_reload_and_says_why()
+    {
+        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
+        Task<ILeaderTerm> leading = LeadAsync();
+        await SaysAsync("two_node");
+        await using (await JoinAsync(2, Controllers))
+        {
+            await SaysAsync("whether a resource ocf:quorum:leader of this name exists");
+            Assert.That(_error, Is.Null, "an error would change the exit code of exec --timeout");
+            await using (await JoinAsync(2, Key))
+            {
+                await PassUntilAsync(() => Reason is null, "no reason while another process leads");
+            }
+
+            Nodes[1].SetKey(TwoNode, null);
+        }
+
+        await SaysAsync("for good, restart this process");
+        Assert.That(_error, Is.Null, "an error would change the exit code of exec --timeout");
+        Nodes[1].SetKey(Key, Chosen);
+        Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Pacemaker));
+    }
+
+    [Test]
+    public async Task Chosen_candidate_says_that_it_waits_for_quorum()
+    {
+        await using CpgConnection pacemaker = await JoinAsync(1, Controllers);
+        Nodes.Cluster.Partition([1], [2, 3]);
+        Nodes[1].SetKey(Key, Chosen);
+        Task<ILeaderTerm> leading = LeadAsync();
+        await SaysAsync("its state is inquorate");
+        Nodes.Cluster.Heal();
+        Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Pacemaker));
+        Assert.That(Reason, Is.Null);
+    }
+
+    private Task<ILeaderTerm> LeadAsync()
+    {
+        (_error, _wait) = (null, null);
+        Candidacy candidacy = new(0, null, error => _error = error) { Waits = wait => _wait = wait };
+        return LeaderSources.Create(Name, OptionsAt(1), Time).LeadAsync(candidacy, default);
+    }
+
+    private Task SaysAsync(string text) =>
+        PassUntilAsync(() => Reason?.Contains(text, StringComparison.Ordinal) == true, text);
+
+    private async Task<LeaderSource> SourceOfAsync(Task<ILeaderTerm> leading)
+    {
+        ILeaderTerm term = await PassUntilAsync(leading, "the term");
+        await term.EndAsync(staysCandidate: false);
+        return term.Source;
+    }
+}
