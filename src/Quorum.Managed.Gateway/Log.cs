@@ -64,6 +64,9 @@ internal static partial class Log
 
     [LoggerMessage(114, LogLevel.Information, "Can read {Source} again")]
     public static partial void SourceRead(this ILogger logger, string source);
+
+    [LoggerMessage(115, LogLevel.Warning, "{Notice}")]
+    public static partial void OptionIgnored(this ILogger logger, string notice);
 }
 
 // Writes each log message as one line to standard error, without the time, because the journal adds its own. If

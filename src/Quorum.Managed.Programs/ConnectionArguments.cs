@@ -8,6 +8,8 @@ internal sealed class ConnectionArguments
 {
     private const int LargestMessageSize = 64 * 1024 * 1024;
 
+    private static readonly CorosyncConnectionOptions Defaults = new();
+
     private readonly Option<QuorumEndpoint?> _endpoint = ParsedOption.Create<QuorumEndpoint?>(
         "--endpoint",
         "ENDPOINT",
@@ -18,7 +20,7 @@ internal sealed class ConnectionArguments
     private readonly Option<string?> _sharedMemory = ParsedOption.Create<string?>(
         "--shm-dir",
         "DIRECTORY",
-        "Where the daemon's /dev/shm is mounted here. Default: /dev/shm.",
+        $"Where the daemon's /dev/shm is mounted here. Default: {Defaults.SharedMemoryDirectory}.",
         ParsedOption.ParseAbsolutePath);
 
     private readonly Option<uint[]?> _trustedUids = ParsedOption.Uids(
@@ -27,7 +29,8 @@ internal sealed class ConnectionArguments
     private readonly Option<int?> _maxMessageSize = ParsedOption.Number(
         "--max-message-size",
         "BYTES",
-        "The size of each of the connection's three rings in /dev/shm, 12328 to 67108864. Default: 65536, or 12328 " +
+        $"The size of each of the connection's three rings in /dev/shm, {WireLimits.MinMaxMessageSize} to " +
+        $"{LargestMessageSize}. Default: {Defaults.MaxMessageSize}, or {WireLimits.MinMaxMessageSize} " +
         "for commands that follow quorum.",
         WireLimits.MinMaxMessageSize,
         LargestMessageSize);

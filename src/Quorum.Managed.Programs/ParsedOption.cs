@@ -64,6 +64,10 @@ internal static class ParsedOption
             description,
             text => ParseBetween(text, least > Shortest ? least : Shortest, most));
 
+    // A duration as a user types it, for help texts: 2s.
+    public static string AsArgument(this TimeSpan time) =>
+        Durations.Format(time).Replace(" ", "", StringComparison.Ordinal);
+
     public static string ParseAbsolutePath(string text) =>
         Path.IsPathRooted(text) ? text : throw new FormatException($"'{text}' is not an absolute path.");
 
@@ -71,13 +75,15 @@ internal static class ParsedOption
     public static Option<TimeSpan?> MaxStaleness() => Duration(
         "--max-staleness",
         "How old corosync's last answer may be before the state is unknown. " +
-        "It is safest to stay below twice corosync's token timeout. Default: 2s.",
+        "It is safest to stay below twice corosync's token timeout. " +
+        $"Default: {QuorumMonitorOptions.DefaultMaxStaleness.AsArgument()}.",
         TimeSpan.FromMilliseconds(10),
         TimeSpan.FromHours(1));
 
     public static Option<TimeSpan?> LeaseMargin(string mode) => Duration(
         "--lease-margin",
-        $"With {mode}: how much earlier than corosync's consensus timeout the lease ends. Default: 100ms.",
+        $"With {mode}: how much earlier than corosync's consensus timeout the lease ends. " +
+        $"Default: {new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1));
 

@@ -26,7 +26,10 @@ internal sealed class DaemonArguments
 
     // For commands that ask the daemon: --timeout limits the wait for its answer.
     public static DaemonArguments ForAnswer(Command command, bool usesQuorum = true) => new(
-        command, "How long to wait for an answer: 500ms, 5s, 2m, or a number of seconds. Default: 5s.", usesQuorum);
+        command,
+        $"How long to wait for an answer: 500ms, 5s, 2m, or a number of seconds. "
+        + $"Default: {DefaultTimeout.AsArgument()}.",
+        usesQuorum);
 
     // For commands that wait for quorum: --timeout limits that wait. exec prints no JSON. It accepts --json, as its
     // first releases did, and no help lists it.
@@ -85,7 +88,7 @@ internal sealed class MonitorArguments
     }
 
     public TimeSpan MaxStaleness(ParseResult result) =>
-        result.GetValue(_staleness) ?? new QuorumMonitorOptions().MaxStaleness;
+        result.GetValue(_staleness) ?? QuorumMonitorOptions.DefaultMaxStaleness;
 
     // --timeout of these commands limits the wait for quorum, not one attempt to connect.
     public QuorumConnectionOptions Connection(ParseResult result) =>
