@@ -43,8 +43,9 @@ public enum QuorumUnknownReason
     Stale = 4,
 
     /// <summary>
-    /// The daemon says quorate after a time without answers, and its answer may be outdated.
-    /// <see cref="QuorumSnapshot.Error"/> says why, once that is known. See
+    /// The daemon says quorate, and the monitor waits before it says so too. With <see cref="QuorumAssurance.Leased"/>
+    /// this is the normal wait for the first lease, at the start or in a new ring. After a time without answers, the
+    /// daemon's answer may be outdated, and <see cref="QuorumSnapshot.Error"/> says why once that is known. See
     /// <see cref="QuorumMonitorOptions.Assurance"/>.
     /// </summary>
     Settling = 5,
@@ -117,19 +118,24 @@ public enum QuorumBasis
 internal static class QuorumStateNames
 {
     // These texts are for people; the snapshot's Error says what failed. There is no default arm, so that the compiler
-    // reports a new reason that has no text yet.
+    // reports a new reason that has no text yet. isLeased: whether the monitor is; null if the caller does not know.
 #pragma warning disable CS8524 // It would demand an arm for numbers that are no reason.
-    public static string Explain(QuorumUnknownReason reason) => reason switch
+    public static string Explain(QuorumUnknownReason reason, bool? isLeased = null) => reason switch
     {
         QuorumUnknownReason.None => "nothing is unknown",
         QuorumUnknownReason.Disconnected => "there is no connection to corosync",
         QuorumUnknownReason.NotStarted or QuorumUnknownReason.Starting => "corosync has not answered yet",
         QuorumUnknownReason.Stale => "corosync does not answer",
-        QuorumUnknownReason.Settling => "corosync says quorate, but that may be outdated",
+        QuorumUnknownReason.Settling => isLeased switch
+        {
+            true => "corosync says quorate; waiting for the first lease",
+            false => "corosync says quorate, but that may be outdated",
+            null => "corosync says quorate; waiting for the first lease, or to rule out an outdated answer",
+        },
         QuorumUnknownReason.Stopped => "the monitor has stopped",
         QuorumUnknownReason.NoQuorumProvider => "corosync has no quorum provider",
         QuorumUnknownReason.LeaseExpired =>
-            "corosync says quorate, and no token proves that the other nodes still know this one",
+            "corosync says quorate, but the lease has ended, and no message has come back to renew it",
         QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, but it cannot give a lease",
         QuorumUnknownReason.AwaitingDevice => "nodes have left, and the quorum device has yet to vote",
         QuorumUnknownReason.NotExclusive =>

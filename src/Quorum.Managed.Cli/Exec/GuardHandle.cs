@@ -13,22 +13,28 @@ internal sealed unsafe class GuardHandle
 
     private readonly ProcessTree _tree = new();
     private readonly Queue<GuardMessage> _postponed = new();
-    private readonly int _pid;
-    private readonly Channel _channel;
+    private readonly Func<(int Pid, Channel Channel)> _start;
+    private readonly Action<string> _notify;
     private readonly TimeSpan _grace;
     private readonly TimeSpan _stopGrace;
 
     // The schedule that the guard should keep to, once the command is being stopped.
     private readonly KillSchedule _schedule;
+    private int _pid;
+    private Channel _channel;
+    private RunTime _time;
     private bool _isEnding;
 
     // Whether the guard has reported that it ends the command, or that it has.
     private bool _hasAnswered;
     private Moment _preparedAt = Libc.Now;
 
-    public GuardHandle((int Pid, Channel Channel) guard, ExecOptions options, Action<string> notify)
+    // start: starts a guard, or throws IOException.
+    public GuardHandle(Func<(int Pid, Channel Channel)> start, ExecOptions options, Action<string> notify)
     {
-        (_pid, _channel) = guard;
+        _start = start;
+        _notify = notify;
+        (_pid, _channel) = start();
         _grace = options.Grace;
         _stopGrace = options.StopGrace;
         _schedule = new KillSchedule(_tree, group: null);
@@ -58,6 +64,7 @@ internal sealed unsafe class GuardHandle
     {
         IsReady = false;
         _isEnding = false;
+        _time = time;
         Send(GuardMessage.Start(time, token));
     }
 
@@ -69,7 +76,17 @@ internal sealed unsafe class GuardHandle
             Continue();
         }
 
+        _time = time;
         Send(GuardMessage.Renew(time));
+    }
+
+    // The command must be dead at this time, unless it must be dead earlier anyway.
+    public void Shorten(Moment deadAt)
+    {
+        if (deadAt < _time.DeadAt)
+        {
+            Renew(_time with { DeadAt = deadAt });
+        }
     }
 
     // A signal has asked for the end.
@@ -150,8 +167,17 @@ internal sealed unsafe class GuardHandle
             Continue();
         }
 
-        // The guard itself gives up after KillTime.
-        IsGone |= _hasAnswered ? now > _schedule.KillAt + (2 * KillSchedule.KillTime) : waited > 3 * AnswerTimeout;
+        // The guard itself gives up after KillTime. One that has not answered gets less time if others may act soon.
+        bool isLate = _hasAnswered
+            ? now > _schedule.KillAt + (2 * KillSchedule.KillTime)
+            : waited > (now > _time.DeadAt ? StopPlan.KillTime : 3 * AnswerTimeout);
+        if (isLate && !IsGone)
+        {
+            IsGone = true;
+            _notify("the guard process does not answer, so exec kills it and the command. This machine may be "
+                + "overloaded");
+        }
+
         if (!IsGone)
         {
             return null;
@@ -168,6 +194,10 @@ internal sealed unsafe class GuardHandle
 
         return pid == NoChild ? default(Leftover) : left;
     }
+
+    // Whether TakeOver has left only the guard, which needs a processor even to die.
+    public bool IsOnlyGuard(Leftover left) =>
+        IsGone && _tree.CanRead && left is { Count: 1, Errno: 0 } && (left.ExamplePid == _pid || left.ExamplePid == 0);
 
     // From now on exec ends the command itself: the guard has given up, and exec must not.
     public void Dismiss() => IsGone = true;
@@ -197,12 +227,42 @@ internal sealed unsafe class GuardHandle
         CommandGroup.RemoveFor(_pid);
     }
 
-    // Asks for a process that waits to become the command.
-    public void Prepare()
+    // Asks for a process that waits to become the command. Call it only when nothing of the last command is left. A
+    // guard that is gone is replaced. Returns false if that fails.
+    public bool Prepare()
     {
         _preparedAt = Libc.Now;
         IsReady = false;
-        Send(GuardMessage.Prepare());
+        if (!IsGone)
+        {
+            Send(GuardMessage.Prepare());
+            return true;
+        }
+
+        try
+        {
+            // A new guard prepares a process without being asked.
+            (int Pid, Channel Channel) next = _start();
+            Close();
+            (_pid, _channel) = next;
+            _postponed.Clear();
+            IsGone = false;
+            return true;
+        }
+        catch (IOException e)
+        {
+            _notify(e.Message);
+            return false;
+        }
+    }
+
+    // Takes a guard that is silent for gone, so that TakeOver kills it.
+    public void Abandon()
+    {
+        // The number of the last command's group may belong to another process by now.
+        Command = 0;
+        BeginEnding(TimeSpan.Zero, hasAnswered: false);
+        Dismiss();
     }
 
     // Whether the guard has failed to prepare a process in time. That normally takes milliseconds.

@@ -36,6 +36,8 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         ? Plan.RunTimeUntil(end)
         : new RunTime(_now + maxStaleness, RunTime.Never);
 
+    public override Moment? Deadline => RunTime.DeadAt;
+
     public override ulong Token => _term?.Term.Token ?? 0;
 
     public override int MissingCode => Error is null ? ExitCodes.NotQuorate : ExitCodes.Unknown;
@@ -101,14 +103,18 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         }
     }
 
-    public override WaitingReason? Waiting() =>
-        IsHeld ? null : new((FailureCodes.Of(Error), election.Leader?.NodeId), ToString());
+    public override WaitingReason? Waiting() => IsHeld ? null : WaitingReason.Of(Error, election.Leader, ToString());
 
-    // Just after a term was lost, the election may still name this node as the leader.
-    public override string ToString() => _next?.Exception?.InnerException?.Message
-        ?? (_term is not null && election.Leader is { IsThisNode: true }
-            ? "this node no longer leads"
-            : LeaderWait.StateOf(election));
+    // If the term still lasts, a renewal came after the guard had acted.
+    public override string WhyStopped() => _term?.Term.EndReason
+        ?? (_term is not { Lasts: true } ? ToString()
+            : _end is null ? "exec itself did not run within --max-staleness; this machine may be overloaded"
+            : "the term was not renewed in time; a longer --lease-duration or a shorter --grace leaves more time");
+
+    // The election also names this node just before and after a term, and while another process leads here.
+    public override string ToString() => Error?.Message
+        ?? election.WaitReason
+        ?? LeaderWait.StateOf(election) + (election.Leader is { IsThisNode: true } ? ", but this process does not" : "");
 
     // Returns when others may lead.
     public override void Dispose()

@@ -84,6 +84,10 @@ internal sealed class PacemakerPermission(
     public override WaitingReason? Waiting() =>
         quorum.Waiting() ?? (_order.MayStart ? null : new(_order.WhyNot, _order.WhyNot));
 
+    // While Pacemaker does not answer, WhyNot says only that.
+    public override string WhyStopped() =>
+        _order is { IsStandby: true, IsAnswered: true } ? _order.WhyNot : quorum.WhyStopped();
+
     public override string ToString() => quorum.IsHeld && !_order.MayStart ? _order.WhyNot : quorum.ToString();
 
     public override void Dispose() => quorum.Dispose();

@@ -31,6 +31,13 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
     {
         Moment asked = Libc.Now;
         PacemakerAnswer answer = await CrmMon.AskAsync(CrmMon.DefaultTimeout, CancellationToken.None);
+        if (answer.Outcome == PacemakerOutcome.NotRunning
+            || (_node is { } known && answer.View is { } view && view.Find(known) is not { IsOnline: true }))
+        {
+            // corosync may have been restarted with another id for this node.
+            _node = null;
+        }
+
         if (_node is null && answer.View is not null)
         {
             ClusterView cluster = await ClusterView.ReadAsync(corosync);

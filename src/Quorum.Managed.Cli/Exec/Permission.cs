@@ -29,6 +29,10 @@ internal abstract class Permission : IDisposable
     // Until when a running command may run.
     public abstract RunTime RunTime { get; }
 
+    // When the command must be dead, also after the permission was lost. A reload of corosync can make that earlier
+    // than RunTime has said. Null if nothing is known beyond that.
+    public virtual Moment? Deadline => null;
+
     // The command's fencing token, zero if there is none.
     public abstract ulong Token { get; }
 
@@ -66,6 +70,9 @@ internal abstract class Permission : IDisposable
 
     // Why the permission is missing, for the message that exec prints while it waits.
     public abstract WaitingReason? Waiting();
+
+    // Why the command is being stopped, and what helps. Ask at that moment, because the reason can pass.
+    public abstract string WhyStopped();
 
     // The state, for messages.
     public abstract override string ToString();

@@ -27,6 +27,8 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
         ? Plan.RunTimeUntil(LeaseEnd)
         : new RunTime(_snapshot.ConfirmedAt + options.MaxStaleness, RunTime.Never);
 
+    public override Moment? Deadline => _snapshot.UnknownReason == QuorumUnknownReason.LeaseExpired ? Libc.Now : null;
+
     public override ulong Token => _snapshot.FencingToken ?? 0;
 
     // Quorate, but for less than the settle time, is not success.
@@ -64,7 +66,21 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
         _ => null,
     };
 
-    public override WaitingReason? Waiting() => WaitingReason.Of(_snapshot);
+    public override WaitingReason? Waiting() => WaitingReason.Of(_snapshot, options.Strict);
+
+    // If quorum is still held, the guard has acted because its time was over.
+    public override string WhyStopped() => (IsHeld, options.Strict, _snapshot) switch
+    {
+        (true, true, _) or (_, _, { UnknownReason: QuorumUnknownReason.LeaseExpired }) =>
+            "the lease was not renewed in time. With --strict that happens when any node fails or is cut off, or when "
+            + "packets are lost; 'quorum status' shows the present state",
+        (true, false, _) or (_, _, { UnknownReason: QuorumUnknownReason.Stale }) =>
+            $"corosync has not answered for {Durations.Format(options.MaxStaleness)} (--max-staleness). It may hang, "
+            + "or this machine may be overloaded",
+        (_, _, { IsQuorate: true }) => $"quorum was lost or unknown for a moment; now {_snapshot}",
+        (_, _, { State: QuorumState.Inquorate }) => $"{_snapshot}; 'quorum status' says what brings quorum back",
+        _ => $"{QuorumStateNames.Explain(_snapshot.UnknownReason, options.Strict)}; {_snapshot}",
+    };
 
     public override string ToString() => _snapshot.ToString();
 

@@ -13,6 +13,8 @@ internal sealed class RestartPause
 
     public bool HasStarted { get; private set; }
 
+    public TimeSpan Length => _pause;
+
     public Moment NotBefore { get; private set; }
 
     public void OnStart(Moment now)

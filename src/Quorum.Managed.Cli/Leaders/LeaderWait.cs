@@ -27,8 +27,9 @@ internal static class LeaderWait
             {
                 await leads.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitingNotice.Interval / 4), limit.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                notice.ReportIfDue(() => new WaitingReason(
-                    (FailureCodes.Of(election.Error), election.Leader?.NodeId), State()));
+                notice.ReportIfDue(() => election.Error is null && WaitingReason.Of(monitor.Current) is { } noQuorum
+                    ? noQuorum
+                    : WaitingReason.Of(election.Error, election.Leader, State()));
             }
 
             cancellationToken.ThrowIfCancellationRequested();

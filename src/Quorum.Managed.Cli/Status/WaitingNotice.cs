@@ -1,3 +1,5 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Cli;
 
 // Says why something is still awaited: one line after a second of waiting, and one more when the reason changes. A
@@ -34,15 +36,23 @@ internal sealed class WaitingNotice(string awaited, Action<string> report)
 internal sealed record WaitingReason(object Codes, string Text)
 {
     // The members count too, because each node that joins brings quorum nearer. Null if the node is quorate.
-    public static WaitingReason? Of(QuorumSnapshot snapshot) => TextOf(snapshot) is { } text
-        ? new((StateReason.Of(snapshot), snapshot.State == QuorumState.Unknown ? default : snapshot.Members), text)
-        : null;
+    public static WaitingReason? Of(QuorumSnapshot snapshot, bool isLeased = false) =>
+        TextOf(snapshot, isLeased) is { } text
+            ? new((StateReason.Of(snapshot), snapshot.State == QuorumState.Unknown ? default : snapshot.Members), text)
+            : null;
 
-    private static string? TextOf(QuorumSnapshot snapshot) => snapshot.State switch
+    // An election's own reasons differ only in their texts. Those of a failed connection have codes.
+    public static WaitingReason Of(Exception? error, LeaderInfo? leader, string text)
+    {
+        bool hasCodes = error is QuorumConnectException or QuorumException { Error: not CorosyncError.NotSupported };
+        return new((FailureCodes.Of(error), hasCodes ? null : text, leader?.NodeId), text);
+    }
+
+    private static string? TextOf(QuorumSnapshot snapshot, bool isLeased) => snapshot.State switch
     {
         QuorumState.Quorate => null,
         QuorumState.Inquorate => $"this node is not quorate (ring {snapshot.RingName}, members {snapshot.Members})",
-        _ => QuorumStateNames.Explain(snapshot.UnknownReason)
+        _ => QuorumStateNames.Explain(snapshot.UnknownReason, isLeased)
             + (snapshot.Error is { } error ? ". " + error.Message : ""),
     };
 }

@@ -45,7 +45,7 @@ public sealed class ExecExitCodeTests : ExecFixture
         await ReadAsync(exec, "term");
         CommandResult end = await EndAsync(exec);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
-        Assert.That(end.Error, Does.Contain("quorum lost"));
+        Assert.That(end.Error, Does.Contain("quorum lost").And.Contain("'quorum status' says what"));
         await NothingLivesAsync();
     }
 

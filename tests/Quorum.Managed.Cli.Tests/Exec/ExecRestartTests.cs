@@ -1,3 +1,4 @@
+using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
@@ -20,6 +21,16 @@ public sealed class ExecRestartTests : ExecFixture
         await ReadAsync(exec, "term");
         Assert.That((await EndAsync(exec)).ExitCode, Is.Zero);
         await NothingLivesAsync();
+    }
+
+    [Test]
+    public async Task Warning_about_two_node_also_comes_if_a_reload_sets_it_later()
+    {
+        await using NodeProcess exec = Exec(Obedient, "--restart");
+        await StartedAsync(exec);
+        Simulator.SetKey("quorum.two_node", CmapValue.Of((byte)1));
+        Simulator.Cluster.Kill(3);
+        await SaysAsync(exec, "this cluster has two_node: 1");
     }
 
     [Test]

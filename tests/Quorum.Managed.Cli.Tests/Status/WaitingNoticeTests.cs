@@ -73,6 +73,22 @@ public sealed class WaitingNoticeTests
             WaitingReason.Of(new QuorumSnapshot { State = QuorumState.Unknown, UnknownReason = reason })!.Text,
             Does.Contain(text));
 
+    [Test]
+    public void Normal_wait_for_a_lease_casts_no_doubt_on_corosync()
+    {
+        QuorumSnapshot settling = new() { State = QuorumState.Unknown, UnknownReason = QuorumUnknownReason.Settling };
+        Assert.That(
+            WaitingReason.Of(settling, isLeased: true)!.Text, Does.Contain("first lease").And.Not.Contain("outdated"));
+    }
+
+    [Test]
+    public void Another_reason_of_an_election_is_news_although_it_has_the_same_type()
+    {
+        Assert.That(CodesOf("no resource"), Is.Not.EqualTo(CodesOf("no Pacemaker")));
+
+        static object CodesOf(string text) => WaitingReason.Of(new InvalidOperationException(text), null, text).Codes;
+    }
+
     private static string[] Lines(NodeProcess process) =>
         process.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

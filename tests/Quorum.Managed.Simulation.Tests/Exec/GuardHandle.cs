@@ -78,7 +78,16 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
 
     public void Lose() => Lose(EndCause.Asked);
 
-    public void Prepare() => IsReady = true;
+    public void Shorten(Moment deadAt)
+    {
+        if (deadAt < _time.DeadAt && !exec.IsDead)
+        {
+            _time = _time with { DeadAt = deadAt };
+            Look();
+        }
+    }
+
+    public bool Prepare() => IsReady = true;
 
     public void OnExecGone()
     {
@@ -113,6 +122,10 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
     public void OnEnding()
     {
     }
+
+    public bool IsOnlyGuard(Leftover left) => false;
+
+    public void Abandon() => throw new NotSupportedException();
 
     public void Dismiss() => throw new NotSupportedException();
 

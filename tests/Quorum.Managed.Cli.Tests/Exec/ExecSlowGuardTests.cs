@@ -1,0 +1,55 @@
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Cli.Tests;
+
+// ptrace stands in for an overloaded machine: it holds the guard, and SIGCONT does not end that.
+public sealed class ExecSlowGuardTests : ExecFixture
+{
+    private const string Hold = """
+        import ctypes, os, sys
+        attach, all_children, guard = 16, 0x40000000, int(sys.argv[1])
+        assert ctypes.CDLL(None).ptrace(attach, guard, 0, 0) == 0
+        os.waitpid(guard, all_children)
+        print("held", flush=True)
+        sys.stdin.read()
+        """;
+
+    // The second guard starts while exec has connections to corosync, which the command must not inherit.
+    private const string Command = "ls /proc/self/fd | xargs echo; " + Stubborn;
+
+    [SetUp]
+    public void RequireTracing()
+    {
+        RequireRoot("to trace the guard");
+        GeneratedTools.Require("python3", "python3");
+    }
+
+    [TestCase("so exec kills it and the command")]
+    [TestCase("still waiting for the guard process to end")]
+    public async Task With_restart_the_command_runs_again_under_a_new_guard(string heldUntil)
+    {
+        await using NodeProcess exec = Exec(Command, "--restart", "--grace", "100ms");
+        string? descriptors = await exec.ReadLineAsync(Wait.Bound);
+        int first = await StartedAsync(exec);
+        await LoseQuorumWithSlowGuardAsync(exec, heldUntil);
+        Assert.That(await exec.ReadLineAsync(Wait.Bound), Is.EqualTo(descriptors), exec.Error);
+        Assert.That(IsAlive(first), Is.False);
+
+        await StartedAsync(exec);
+        exec.Signal(NodeProcess.Kill);
+        await NothingLivesAsync();
+    }
+
+    private async Task LoseQuorumWithSlowGuardAsync(NodeProcess exec, string heldUntil)
+    {
+        int guard = GuardOf(exec);
+        await using NodeProcess tracer = Start("python3", "-c", Hold, $"{guard}");
+        await ReadAsync(tracer, "held");
+        LoseQuorum();
+        await GoneAsync(guard);
+        await SaysAsync(exec, heldUntil);
+        Simulator.Cluster.Heal();
+        tracer.CloseInput();
+        await EndAsync(tracer);
+    }
+}
