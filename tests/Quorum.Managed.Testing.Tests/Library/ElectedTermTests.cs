@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
+using Quorum.Managed.TestSupport.Raw;
 
 namespace Quorum.Managed.Testing.Tests;
 
