@@ -36,7 +36,8 @@ internal static class LeaderPeer
         RefuseLate,
     }
 
-    public static async Task<int> RunAsync(string election, string name, int clockError, Random? random)
+    public static async Task<int> RunAsync(
+        string election, string name, int clockError, TimeSpan? leaseDuration, Random? random)
     {
         using CancellationTokenSource stop = new();
         using PosixSignalRegistration end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context =>
@@ -48,7 +49,7 @@ internal static class LeaderPeer
             PosixSignalRegistration.Create((PosixSignal)ChildSignal, static _ => Starve());
         await using LeaderElection leader = new(
             election,
-            new() { Source = LeaderSource.Election, Value = name },
+            new() { Source = LeaderSource.Election, Value = name, LeaseDuration = leaseDuration },
             clockError == 0 ? null : new WrongClock(TimeSpan.FromSeconds(clockError)));
         await using Stream file = Console.OpenStandardOutput();
         Leadership? last = null;

@@ -105,7 +105,7 @@ internal sealed record ConfiguredVotes(
         if (Unlisted(members) is { Count: > 0 } unlisted)
         {
             return $"The ids {unlisted} of these members are not in the node list of corosync.conf, so their votes do "
-                + "not count. A reload does not change a node's id: undo the change, or plan a restart of corosync.";
+                + "not count. A new id counts only after a restart of corosync: 'quorum status' says what to do.";
         }
 
         string share = $"These members have {VotesOf(members)} of the {Total} votes that corosync.conf gives, which is "

@@ -18,13 +18,17 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
     private readonly Dictionary<int, NodeProcess> _processes = [];
     private int _started;
 
+    /// <summary>The lease durations in seconds, which the processes take in turn. 0 is the default.</summary>
+    public string[] Durations { get; init; } = ["0"];
+
     public void Start(int node, int clockError = 0)
     {
         string peer = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         string seed = random?.Next().ToString(CultureInfo.InvariantCulture) ?? "";
+        string duration = Durations[_started % Durations.Length];
         _processes[node] = cluster.Node(node).Start("sh", "-c", string.Create(
             CultureInfo.InvariantCulture,
-            $"exec dotnet {peer} leader faults {node}.{++_started} {clockError} {seed} >> {file}"));
+            $"exec dotnet {peer} leader faults {node}.{++_started} {clockError} {duration} {seed} >> {file}"));
     }
 
     /// <summary>Ends a process by a signal, and starts another one.</summary>

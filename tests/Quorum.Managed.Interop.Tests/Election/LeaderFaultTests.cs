@@ -15,7 +15,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// faults of docs/leader.md, and renews the table there.</para>
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
 /// in the middle of a fault. QUORUM_LEADER_TOKEN is the <c>token</c> of corosync.conf, in milliseconds.
-/// QUORUM_LEADER_NODES is the size of the cluster.</para>
+/// QUORUM_LEADER_NODES is the size of the cluster. QUORUM_LEADER_DURATIONS has the lease durations that the processes
+/// take in turn, such as "15 0 10": seconds, or 0 for the default.</para>
 /// </remarks>
 [Category(Lane.Leaders)]
 [NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
@@ -74,12 +75,33 @@ public sealed class LeaderFaultTests : CorosyncFixture
         }
     }
 
+    [Test]
+    public async Task Leader_with_a_long_lease_keeps_its_term_while_another_node_is_cut_off()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Options);
+        using LeaderWrites writes = new(Path.GetTempFileName());
+        await using Candidates candidates = new(cluster, writes.Path, null) { Durations = ["600"] };
+        candidates.Start(1);
+        _ = await WaitForLeaderAsync(writes, Now, Wait.Bound);
+        TimeSpan from = Now - Steady;
+
+        await cluster.PartitionAsync("3");
+        await cluster.WaitMembersAsync(Enumerable.Range(1, Nodes).Except([3]), quorate: true);
+        _ = await WaitForLeaderAsync(writes, Now + Steady, Wait.Bound);
+
+        File.Delete(writes.Path);
+        Assert.That(writes.Since(from).DistinctBy(static write => write.Token).Count(), Is.EqualTo(1));
+    }
+
     private async Task PlayAsync(int seed, int number)
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Options);
         Random random = new(seed);
         using LeaderWrites writes = new(Path.GetTempFileName());
-        await using Candidates candidates = new(cluster, writes.Path, HasWhims ? new Random(seed) : null);
+        await using Candidates candidates = new(cluster, writes.Path, HasWhims ? new Random(seed) : null)
+        {
+            Durations = (Environment.GetEnvironmentVariable("QUORUM_LEADER_DURATIONS") ?? "0").Split(' '),
+        };
         string kind = Environment.GetEnvironmentVariable("QUORUM_LEADER_KIND") ?? "";
         LeaderFault[] kinds =
         [

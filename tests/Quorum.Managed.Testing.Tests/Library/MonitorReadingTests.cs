@@ -24,19 +24,20 @@ public sealed class MonitorReadingTests : SimulatorFixture
 
     // Only a list of keys would stay open at the daemon.
     [Test]
-    public async Task Late_answer_costs_only_the_connection_for_the_configuration([Values] bool isOfStatistics)
+    public async Task Late_answer_costs_only_the_connection_for_the_votes(
+        [Values("statistics", "timeouts", "votes")] string read)
     {
         CorosyncConnectionOptions options = At(1);
         await using CmapConnection cmap =
             await CmapConnection.ConnectAsync(options with { RequestTimeout = TimeSpan.FromMilliseconds(10) });
         using DaemonRecords records = new(options, Wait.Bound, (_, _, _) => new(cmap));
         using IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
-        Assert.ThrowsAsync<QuorumException>(() => isOfStatistics
+        Assert.ThrowsAsync<QuorumException>(() => read == "statistics"
             ? records.ReadStallAsync(default).AsTask()
-            : records.ReadConfigurationAsync(onlyTiming: true, default).AsTask());
+            : records.ReadConfigurationAsync(onlyTiming: read == "timeouts", default).AsTask());
         Assert.That(
             () => cmap.GetUInt64("totem.token"),
-            isOfStatistics ? Throws.InstanceOf<QuorumException>() : Throws.InstanceOf<ObjectDisposedException>());
+            read != "votes" ? Throws.InstanceOf<QuorumException>() : Throws.InstanceOf<ObjectDisposedException>());
     }
 
     // Without the success each next attempt would have to wait for a pause.

@@ -70,6 +70,13 @@ internal sealed class ElectionMember : IAsyncDisposable
         // Write the file now, so that its memory is allocated and a later write cannot fail.
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
+
+        // After a term that has lapsed, nobody may be left to ask why the connection has ended.
+        _ = _running.ContinueWith(
+            static ended => ended.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
     }
 
     // Why this process cannot save the last fencing token for the next process of its node; null if it can.
