@@ -17,10 +17,11 @@ internal static class IgnoredOptions
                 $"with --leader: an election's margin is always {Durations.Format(ofElection.LeaseMargin)}"),
             ("--lease-margin", !leads && !result.GetValue<bool>("--strict"), "without --strict: there is no lease"),
             ("--max-staleness", leads,
-                $"on corosync's answers with --leader: they always count for {Durations.Format(ofElection.MaxStaleness)}"
+                "on corosync's answers with --leader: they always count for "
+                + Durations.Format(ofElection.MaxStaleness)
                 + ". It only limits how long exec itself may hang if Pacemaker chooses the leader"),
             ("--recovery-settle", leads,
-                "with --leader: after a stall, corosync's own records or a new lease decide. --settle delays each start"),
+                "with --leader: after a stall, corosync's records or a new lease decide. --settle delays each start"),
             ("--model", leads, "with --leader: an election chooses the model itself"),
             ("--assume-model-v1", leads, "with --leader: an election always checks corosync's version"),
             ("--timeout-exit-code", !IsGiven("--timeout"), "without --timeout: exec waits without a limit"),

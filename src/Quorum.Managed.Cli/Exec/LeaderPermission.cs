@@ -114,7 +114,8 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // The election also names this node just before and after a term, and while another process leads here.
     public override string ToString() => Error?.Message
         ?? election.WaitReason
-        ?? LeaderWait.StateOf(election) + (election.Leader is { IsThisNode: true } ? ", but this process does not" : "");
+        ?? LeaderWait.StateOf(election)
+            + (election.Leader is { IsThisNode: true } ? ", but this process does not" : "");
 
     // Returns when others may lead.
     public override void Dispose()
