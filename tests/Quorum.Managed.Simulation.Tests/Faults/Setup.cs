@@ -88,7 +88,7 @@ internal sealed class Setup
     // Zero if no process has one.
     public TimeSpan LongestDuration { get; }
 
-    // A LeaseDuration that outlasts one fault of another node, with the longest grace: docs/timing.md.
+    // A LeaseDuration that outlasts one fault of another node, with the longest grace.
     public TimeSpan LongEnough => TimeSpan.FromSeconds(
         Math.Ceiling((Longest.Token + (Longest.Consensus * 2) + (Longest.Retransmit * 1.5)).TotalSeconds + 2));
 
