@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Quorum.Managed;
@@ -74,41 +73,44 @@ internal sealed class FinishedWork
         }
     }
 
+    // Not a ConditionalWeakTable: with so many short-lived keys it keeps growing, and makes each collection slower.
     private sealed class OlderTokens
     {
-        private readonly ConditionalWeakTable<CancellationTokenSource, object?> _sources = [];
-
         // A token's WaitHandle does not keep the token alive, and a thread that waits holds only the SafeWaitHandle.
-        // The source is not the value here, because its callbacks would then survive until the key was finalized.
-        private readonly ConditionalWeakTable<SafeWaitHandle, EventWaitHandle> _handles = [];
+        // The token keeps that handle alive, so an entry is of no use once its handle was collected.
+        private readonly List<(WeakReference<CancellationTokenSource> Source, WeakReference<SafeWaitHandle> Handle)>
+            _tokens = [];
+
+        private int _pruneAt = RecentCount;
 
         public void Add(CancellationTokenSource source)
         {
-            _sources.Add(source, null);
-            if (source.Token.WaitHandle is EventWaitHandle handle)
+            if (_tokens.Count >= _pruneAt)
             {
-                _ = _handles.TryAdd(handle.SafeWaitHandle, handle);
+                _ = _tokens.RemoveAll(static token => !token.Handle.TryGetTarget(out _));
+                _pruneAt = RecentCount + (2 * _tokens.Count);
             }
+
+            _tokens.Add((new(source), new(source.Token.WaitHandle.SafeWaitHandle)));
         }
 
         public void Lose(Action<Exception>? unobservedError)
         {
-            foreach ((CancellationTokenSource source, _) in _sources)
+            foreach (var token in _tokens)
             {
-                Cancel(source, unobservedError);
-            }
-
-            foreach ((_, EventWaitHandle handle) in _handles.Where(static entry => !entry.Key.IsClosed))
-            {
-                try
+                if (token.Source.TryGetTarget(out CancellationTokenSource? source))
                 {
-                    _ = handle.Set();
+                    Cancel(source, unobservedError);
                 }
-                catch (ObjectDisposedException)
+                else if (token.Handle.TryGetTarget(out SafeWaitHandle? handle))
                 {
-                    // Nobody held the handle, and it has just been finalized.
+                    // That fails if the user has disposed the handle. Nobody waits for it then.
+                    UserCode.Run(Set, handle);
                 }
             }
         }
+
+        // The event is not disposed, because the handle is the user's.
+        private static void Set(SafeWaitHandle handle) => new ManualResetEvent(false) { SafeWaitHandle = handle }.Set();
     }
 }
