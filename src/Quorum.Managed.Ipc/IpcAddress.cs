@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 
@@ -5,6 +7,7 @@ namespace Quorum.Managed.Ipc;
 
 /// <summary>One address at which a daemon may listen: an abstract socket name, or a path.</summary>
 /// <remarks>Immutable. Source: protocol-docs/handshake.md, "Finding the daemon".</remarks>
+[TypeConverter(typeof(AddressConverter))]
 public sealed record IpcAddress
 {
     // sun_path of struct sockaddr_un.
@@ -79,5 +82,24 @@ public sealed record IpcAddress
             throw new ArgumentException(
                 $"The socket address '{Excerpt.Of(value)}' exceeds {PathBytes - 1} bytes.", parameter);
         }
+    }
+}
+
+// Lets .NET's configuration binder read an address as ToString writes it.
+internal sealed class AddressConverter : TypeConverter
+{
+    public override bool CanConvertFrom(ITypeDescriptorContext? context, Type sourceType) =>
+        sourceType == typeof(string);
+
+    public override object? ConvertFrom(ITypeDescriptorContext? context, CultureInfo? culture, object value)
+    {
+        string text = ((string)value).Trim();
+        return text.Split(':', 2) switch
+        {
+            [""] => null,
+            ["abstract", var name] => IpcAddress.Abstract(name),
+            ["unix", var path] => IpcAddress.Path(path),
+            _ => IpcAddress.Path(text),
+        };
     }
 }

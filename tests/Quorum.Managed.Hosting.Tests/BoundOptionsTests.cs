@@ -92,6 +92,7 @@ public sealed class BoundOptionsTests
         object[] values =
         [
             true, false, 65536, 7u, "text", TimeSpan.FromSeconds(10), new[] { 110u }, QuorumEndpoint.Path("/run/other"),
+            IpcAddress.Abstract("other"), new[] { IpcAddress.Path("/run/other") },
         ];
         return type.IsEnum ? Enum.GetValues(type).Cast<object>()
             : type == typeof(object) ? []
