@@ -3,7 +3,7 @@ namespace Quorum.Managed;
 // Lets the monitors of a process connect to a daemon one after the other. If hundreds connected at once, their readings
 // of cmap would time out and begin again. Each endpoint has its own queue, so a daemon that hangs does not hold up the
 // monitors of another daemon. Thread-safe.
-internal sealed class ConnectQueue
+internal sealed class ConnectQueue(TimeProvider? time = null)
 {
     // If an attempt takes longer, the next one starts beside it.
     private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(50);
@@ -23,7 +23,7 @@ internal sealed class ConnectQueue
             await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
             connecting = Task.Run(
                 () => QuorumConnection.ConnectAsync(options, cancellationToken).AsTask(), cancellationToken);
-            await Task.WhenAny(connecting, Task.Delay(LongestTurn, TimeProvider.System, cancellationToken))
+            await Task.WhenAny(connecting, Task.Delay(LongestTurn, time ?? TimeProvider.System, cancellationToken))
                 .ConfigureAwait(false);
             turn.Release();
         }

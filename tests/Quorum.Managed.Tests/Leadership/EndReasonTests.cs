@@ -34,7 +34,7 @@ public sealed class EndReasonTests
         await RunAsync(async (_, _) =>
         {
             _time.Advance(Second);
-            await logged.Task;
+            await Wait.ForAsync(logged.Task);
             term.Reason = static () => null;
         });
 

@@ -5,9 +5,6 @@ namespace Quorum.Managed.Tests;
 
 public sealed class ConnectQueueTests
 {
-    // All turns together would take longer than the bound of a wait.
-    private const int Attempts = 3000;
-
     private DirectoryInfo _folder = null!;
 
     [SetUp]
@@ -24,23 +21,23 @@ public sealed class ConnectQueueTests
         daemon.Bind(new UnixDomainSocketEndPoint(path));
         daemon.Listen();
         using CancellationTokenSource stop = new();
-        QuorumConnectionOptions options =
-            new() { Endpoint = QuorumEndpoint.Path(path), ConnectTimeout = Wait.Bound, AssumeModelV1 = true };
+        QuorumConnectionOptions options = new()
+        {
+            Endpoint = QuorumEndpoint.Path(path),
+            ConnectTimeout = Timeout.InfiniteTimeSpan,
+            AssumeModelV1 = true,
+        };
+        SuspendableTimeProvider time = new();
+        ConnectQueue queue = new(time);
 
-        ConnectQueue queue = new();
-        Task[] attempts = [.. Enumerable.Range(0, Attempts).Select(_ => queue.ConnectAsync(options, stop.Token))];
+        Task[] attempts = [.. Enumerable.Range(0, 3).Select(_ => queue.ConnectAsync(options, stop.Token))];
         using Socket first = await Wait.ForAsync(daemon.AcceptAsync(), "the first attempt");
+        Assert.That(time.Armed, Is.EqualTo(1), "only one attempt has its turn");
+        Assert.That(daemon.Poll(TimeSpan.Zero, SelectMode.SelectRead), Is.False);
+
+        time.Advance(TimeSpan.FromSeconds(1));
         using Socket second = await Wait.ForAsync(daemon.AcceptAsync(), "the second attempt");
-        Quiet.For(TimeSpan.FromMilliseconds(300));
         await stop.CancelAsync();
         await Wait.ForAsync(Task.WhenAny(Task.WhenAll(attempts)));
-
-        int begun = 0;
-        for (; daemon.Poll(TimeSpan.Zero, SelectMode.SelectRead); begun++)
-        {
-            (await daemon.AcceptAsync()).Dispose();
-        }
-
-        Assert.That(begun, Is.LessThan(Attempts / 3));
     }
 }

@@ -39,6 +39,25 @@ public sealed class SingleQuestionTests
         Assert.That((answer.Snapshot.State, answer.IsOfOlderRing), Is.EqualTo((QuorumState.Quorate, false)));
     }
 
+    [Test]
+    public async Task Answer_that_has_the_no_of_the_daemon_is_never_quorate()
+    {
+        for (int reading = 1; reading <= 60; reading++)
+        {
+            FakeDaemon daemon = new();
+            daemon.Say(true, Ring, All);
+            SingleAnswer answer = await AskAsync(daemon, reading, core =>
+            {
+                // On another thread, which must wait if the clock is being read under the monitor's lock.
+                daemon.Say(false, Ring, All);
+                Thread other = new(() => core.Answered(false, core.Time.Now(), core.Facts.Notifications, null, null));
+                other.Start();
+                Wait.Until(() => !other.IsAlive || other.ThreadState.HasFlag(ThreadState.WaitSleepJoin), "the no");
+            });
+            Assert.That(answer is { Facts.Answer: false, Snapshot.IsQuorate: true }, Is.False, $"reading {reading}");
+        }
+    }
+
     [TestCase(true, QuorumState.Unknown, true)]
     [TestCase(false, QuorumState.Inquorate, false)]
     public async Task Answer_whose_ring_never_gets_its_quorum_is_given_after_a_while(
