@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
@@ -60,6 +61,7 @@ public static partial class QuorumEndpointExtensions
         return builder;
     }
 
+    [SuppressMessage("Reliability", "CA2025", Justification = "The finally block awaits the cancellation.")]
     private static async Task ServeWithQuorumAsync(
         HttpContext context, RequestDelegate next, RequireQuorumOptions options)
     {

@@ -26,9 +26,10 @@ public sealed class LeaderHealthCheck : IHealthCheck
         ArgumentNullException.ThrowIfNull(context);
         LeaderInfo? leader = _election.Leader;
         bool leads = _election.Current is not null;
+        Exception? error = _election.Error;
 
         // That a term has ended, or that none begins, is no failure of this process.
-        Exception? error = _election.Error is { } failure and not NotLeadingException ? failure : null;
+        error = error is NotLeadingException ? null : error;
         string node = leader?.NodeName ?? leader?.NodeId.ToString() ?? "";
         Dictionary<string, object> data = new(StringComparer.Ordinal) { ["leads"] = leads };
         if (leader is not null)
