@@ -1,58 +1,84 @@
-- name: The connection
-  href: connection.md
-- name: Getting started
-  href: getting-started.md
-- name: The monitor
-  href: monitor.md
-- name: Fencing tokens
-  href: fencing-tokens.md
-- name: One leader
-  href: leader.md
-- name: Times on your cluster
-  href: timing.md
-- name: Settings
-  href: settings.md
-- name: The quorum command
-  href: command.md
-- name: JSON of the quorum command
-  href: command-json.md
-- name: quorum exec
-  href: exec.md
-- name: quorum-gateway
-  href: gateway.md
-- name: Prometheus and Grafana
-  href: prometheus.md
-- name: keepalived and the state file
-  href: keepalived.md
-- name: With Pacemaker
-  href: pacemaker.md
-- name: Containers
-  href: containers.md
-- name: Errors
-  href: errors.md
-- name: Testing
-  href: testing.md
-- name: Analyzer warnings
-  href: analyzers.md
-- name: Groups
-  href: groups.md
-- name: From libquorum
-  href: from-libquorum.md
-- name: Upgrading
-  href: upgrading.md
-- name: Compatibility
-  href: compatibility.md
-- name: Benchmarks
-  href: benchmarks.md
-- name: Glossary
-  href: glossary.md
-- name: Design
-  href: design.md
-- name: How the lease works
-  href: lease.md
-- name: Files to deploy
-  href: ../deploy/README.md
-- name: Security
-  href: ../SECURITY.md
-- name: Contributing
-  href: ../CONTRIBUTING.md
+- name: Start
+  items:
+  - name: Overview
+    href: ../README.md
+  - name: Getting started
+    href: getting-started.md
+  - name: Install the programs
+    href: install.md
+  - name: Guarantees
+    href: guarantees.md
+  - name: Troubleshooting
+    href: troubleshooting.md
+- name: Ask corosync
+  items:
+  - name: The connection
+    href: connection.md
+  - name: Votes, keys and links
+    href: services.md
+  - name: Groups
+    href: groups.md
+  - name: From libquorum
+    href: from-libquorum.md
+  - name: Containers
+    href: containers.md
+- name: Run work
+  items:
+  - name: The monitor
+    href: monitor.md
+  - name: One leader
+    href: leader.md
+  - name: With Pacemaker
+    href: pacemaker.md
+  - name: Fencing tokens
+    href: fencing-tokens.md
+  - name: quorum exec
+    href: exec.md
+  - name: Testing
+    href: testing.md
+- name: Operate a cluster
+  items:
+  - name: The quorum command
+    href: command.md
+  - name: Take a node down
+    href: maintenance.md
+  - name: quorum-gateway
+    href: gateway.md
+  - name: Prometheus and Grafana
+    href: prometheus.md
+  - name: keepalived and the state file
+    href: keepalived.md
+  - name: Upgrading
+    href: upgrading.md
+  - name: Older upgrades
+    href: upgrading-older.md
+- name: Reference
+  items:
+  - name: Settings, logs and metrics
+    href: settings.md
+  - name: Times on your cluster
+    href: timing.md
+  - name: Errors
+    href: errors.md
+  - name: JSON of the quorum command
+    href: command-json.md
+  - name: Analyzer warnings
+    href: analyzers.md
+  - name: Compatibility
+    href: compatibility.md
+  - name: Files to deploy
+    href: ../deploy/README.md
+  - name: Glossary
+    href: glossary.md
+- name: Background
+  items:
+  - name: Design
+    href: design.md
+  - name: How the lease works
+    href: lease.md
+  - name: Benchmarks
+    href: benchmarks.md
+  - name: Security
+    href: ../SECURITY.md
+  - name: Contributing
+    href: ../CONTRIBUTING.md

@@ -5,15 +5,18 @@ namespace Pages;
 /// <summary>How a monitor is asked.</summary>
 internal static class MonitorPages
 {
-    public static async Task<QuorumState> ReadTheStateAsync(CancellationToken cancellationToken)
+    public static async Task RunWorkAsync()
     {
         await using QuorumMonitor monitor = new();
         monitor.Start();
-        QuorumSnapshot first = await monitor.WaitForQuorumAsync(cancellationToken);
-        Console.WriteLine($"quorate with {first.Members} in ring {first.RingId}");
-
-        // Later, on any thread, as often as you like: this makes no call.
-        return monitor.Current.State;
+        await monitor.RunWhileQuorateAsync(static async quorumLost =>
+        {
+            while (true)
+            {
+                Console.WriteLine("this node may act");
+                await Task.Delay(1000, quorumLost);
+            }
+        });
     }
 
     public static async Task WatchAsync(IQuorumMonitor monitor, CancellationToken cancellationToken)

@@ -9,6 +9,10 @@ public class Writer(IQuorumMonitor monitor)
 {
     protected override async Task ExecuteWhileQuorateAsync(CancellationToken quorumLost)
     {
-        await File.AppendAllTextAsync("/mnt/shared/journal", "this node writes\n", quorumLost);
+        while (!quorumLost.IsCancellationRequested)
+        {
+            await File.AppendAllTextAsync("/mnt/shared/journal", "this node writes\n", quorumLost);
+            await Task.Delay(1000, quorumLost);
+        }
     }
 }

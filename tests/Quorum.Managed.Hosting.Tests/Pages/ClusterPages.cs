@@ -1,0 +1,34 @@
+using Quorum.Managed;
+using Quorum.Managed.Protocol;
+
+namespace Pages;
+
+/// <summary>How a program reads votes, keys and links.</summary>
+internal static class ClusterPages
+{
+    public static void ReadEachService()
+    {
+        using VoteQuorumConnection votes = VoteQuorumConnection.Connect();
+        VoteQuorumInfo? info = votes.GetInfo();
+        Console.WriteLine($"{info?.TotalVotes} of {info?.ExpectedVotes} votes, {info?.Quorum} needed");
+
+        using CmapConnection keys = CmapConnection.Connect();
+        Console.WriteLine($"token timeout: {keys.GetUInt64("runtime.config.totem.token")} ms");
+
+        using CfgConnection cfg = CfgConnection.Connect();
+        foreach (CfgLink link in cfg.GetNodeStatus(new NodeId(2))?.Links ?? [])
+        {
+            Console.WriteLine($"link {link.Number} to node 2 is connected: {link.IsConnected}");
+        }
+    }
+
+    public static async Task ReadTheClusterAsync()
+    {
+        ClusterView cluster = await ClusterView.ReadAsync();
+        Console.WriteLine(cluster.Explain().Text);
+        foreach (ClusterNode node in cluster.Nodes)
+        {
+            Console.WriteLine($"{node.Name}: {node.State}");
+        }
+    }
+}
