@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Protocol;
 
 // Programs that were written for version 0.1.0 use these names. For everything from 0.1.0 that is missing here,
-// docs/upgrading.md says what to change.
+// docs/upgrading-older.md says what to change.
 
 /// <summary>The former name of <see cref="QuorumRequestIds"/>.</summary>
 [Obsolete("Use QuorumRequestIds, which has the same constants.")]

@@ -174,7 +174,7 @@ public sealed record QuorumMonitorOptions
 
 /// <summary>How much proof a <see cref="QuorumMonitor"/> needs before it believes the daemon's "quorate".</summary>
 /// <remarks>
-/// The exact rule and its reasons are in docs/monitor.md.
+/// The promises and their limits are in docs/guarantees.md.
 /// </remarks>
 public enum QuorumAssurance
 {

@@ -1,6 +1,6 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises about leaders: there is one at a time, and tokens grow. docs/leader.md.
+// The promises about leaders: there is one at a time, and tokens grow. docs/guarantees.md.
 internal sealed partial class Checker
 {
     private static readonly TimeSpan LongestTerm = TimeSpan.FromSeconds(2);
@@ -181,7 +181,7 @@ internal sealed partial class Checker
         }
     }
 
-    // group: an elected leader's connection to the candidates. docs/leader.md, "Who chooses the leader".
+    // group: an elected leader's connection to the candidates. docs/guarantees.md, "If some processes elect".
     private static bool IsOverlooked(Session? group, LeaderSource? next) =>
         group is { HasEnded: true } && next == LeaderSource.Pacemaker;
 

@@ -39,10 +39,10 @@ internal sealed partial class Checker
     public void ExpectTakeover(UserProcess from, TimeSpan within, string after) =>
         _takeover = (from, Now + within, after);
 
-    // docs/monitor.md: "A clean shutdown causes none."
+    // docs/guarantees.md: "A clean shutdown causes none."
     public void ExpectNoPause(Node leaving, TimeSpan time) => _noPause = (leaving, Now + time);
 
-    // docs/monitor.md: when a node dies, the others pause only until the new ring. Its return costs no time either.
+    // docs/guarantees.md: when a node dies, the others pause only until the new ring. Its return costs no time.
     public void ExpectNoWait(TimeSpan time) => _noWait = (Now, Now + time);
 
     // Pacemaker's key names this node, and no process leads there.
@@ -121,7 +121,7 @@ internal sealed partial class Checker
     private bool MayPause(Client client) => client != _keepsTerm
         && !IsCalm(client) && !(_noPause?.Until > Now && _noPause.Value.Leaving != client.Process.Node);
 
-    // docs/monitor.md: "The first yes comes about 3 s after connecting, later if nodes are missing".
+    // docs/timing.md: "The first lease comes about 3 s after connecting, later if nodes are missing".
     private void CheckPace(Client client)
     {
         if (client is not { Published: var (options, snapshot), IsConnected: true }
@@ -151,7 +151,7 @@ internal sealed partial class Checker
             _ => Glance,
         };
 
-        // docs/monitor.md: "Error says how long it stalled".
+        // docs/troubleshooting.md: "Error says how long it stalled".
         Require(
             snapshot is not { UnknownReason: QuorumUnknownReason.Settling, Error: null }
                 || options is not { Assurance: QuorumAssurance.Live, RecoverySettleTime: null }

@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises that a monitor shows what corosync has told it: docs/monitor.md, "Why the state is Unknown".
+// The promises that a monitor shows what corosync has told it: docs/troubleshooting.md, "Why the state is Unknown".
 internal sealed partial class Checker
 {
     // The monitors that have got a notification, and have not published since.

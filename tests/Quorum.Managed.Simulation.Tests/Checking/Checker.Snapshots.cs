@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// The promises about what a snapshot says beside yes and no: docs/monitor.md, "Snapshots" and "Why the state is
-// Unknown".
+// The promises about what a snapshot says beside yes and no: docs/monitor.md, "Snapshots", and
+// docs/troubleshooting.md, "Why the state is Unknown".
 internal sealed partial class Checker
 {
     // Whether nothing has happened, from a little before the question until now, that could spoil its answer.

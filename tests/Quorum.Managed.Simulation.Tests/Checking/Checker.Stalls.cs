@@ -67,7 +67,7 @@ internal sealed partial class Checker
                 + timing.Hold + TimeSpan.FromSeconds(1);
     }
 
-    // docs/monitor.md: after a gap only this time counts.
+    // docs/guarantees.md: after a gap only this time counts.
     private static void CheckSettleTime(
         Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
     {

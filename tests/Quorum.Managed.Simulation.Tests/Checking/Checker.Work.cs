@@ -118,7 +118,7 @@ internal sealed partial class Checker
                     || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
     }
 
-    // docs/monitor.md, "If cancelled work does not end": a service manager must start such a process again.
+    // docs/guarantees.md, "If cancelled work does not end": a service manager must start such a process again.
     public static void Exits(UserProcess process, int code)
     {
         ExitPath path = process.ExitPath;

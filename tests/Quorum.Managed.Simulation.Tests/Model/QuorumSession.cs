@@ -139,7 +139,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         {
             Client.Yes = question;
 
-            // docs/monitor.md, "Limits". A monitor that connects after a stall knows it only from the record. It
+            // docs/guarantees.md: a monitor that connects after a stall knows it only from the record. It
             // overlooks the stall if that is older than corosync's timeouts, or if the wall clock was set between the
             // stall and the connecting. If it first connects after a suspension, any totem token convinces it. Every
             // monitor is misled by a clock that is set during the stall and again after it. With a RecoverySettleTime,
