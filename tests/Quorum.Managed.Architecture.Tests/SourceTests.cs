@@ -13,11 +13,16 @@ public sealed partial class SourceTests
     // Its time is virtual.
     private const string Simulated = "tests/Quorum.Managed.Simulation.Tests/";
 
-    // A service that a page shows. It is no test.
-    private const string Shown = "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs";
-
     // Earlier samples, as people have copied them. They are only compiled.
     private const string Copied = "tests/compatibility/";
+
+    // Work that the pages show. These files are no tests.
+    private static readonly string[] Shown =
+    [
+        "tests/Quorum.Managed.Hosting.Tests/Pages/MonitorPages.cs",
+        "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs",
+        "tests/Quorum.Managed.Hosting.Tests/Pages/Writer.cs",
+    ];
 
     [Test]
     public void Tests_do_not_sleep() =>
@@ -25,7 +30,7 @@ public sealed partial class SourceTests
             Repository.Sources("tests")
                 .Where(path => SleepCall().IsMatch(File.ReadAllText(path)))
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
-                .Where(path => path is not (BoundedWait or Shown))
+                .Where(path => path is not BoundedWait && !Shown.Contains(path))
                 .Where(path => !path.StartsWith(Simulated, StringComparison.Ordinal))
                 .Where(path => !path.StartsWith(Copied, StringComparison.Ordinal)),
             Is.Empty,
