@@ -174,6 +174,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         ChangeCandidates(left: [], joined: [Candidate]);
         int joins = 0;
+        int lists = 0;
         Moment? answered = null;
         Refuses = (service, id) =>
         {
@@ -181,9 +182,10 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             {
                 ChangeCandidates(left: [Candidate], joined: []);
             }
-            else if (service == "cpg" && id == CpgMembershipRequest.ResponseId && joins == 2 && answered is null)
+            else if (service == "cpg" && id == CpgMembershipRequest.ResponseId && joins == 2 && ++lists == 2)
             {
-                Time.Advance(ElectionRule.Longest * 0.7);
+                // The first list belongs to the join, and this one is that of the candidates.
+                Time.Advance(ElectionRule.Longest / 2);
                 answered = Time.Now();
             }
 
@@ -194,7 +196,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(new(0, null, static _ => { }), default);
         await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
         await (await leading).EndAsync(staysCandidate: false);
-        Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest));
+        Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest + ElectionRule.Margin));
     }
 
     [Test]
