@@ -268,6 +268,27 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(reports, Is.EqualTo(new Exception?[] { null }));
     }
 
+    [Test]
+    public async Task Term_that_a_reload_has_cut_short_names_no_end_in_the_future()
+    {
+        ElectionTerm term = await LeadAsync();
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        Nodes[1].SetKey("runtime.config.totem.consensus", CmapValue.Of(400u));
+        await Time.PassUntilAsync(Second / 50, () => term.IsLost, "the loss");
+        Assert.That(term.RenewEnd() <= Time.Now());
+    }
+
+    [Test]
+    public async Task Suspension_that_leaves_too_little_of_a_term_is_still_the_reason_after_the_next_step()
+    {
+        ElectionTerm term = await LeadAsync();
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        Time.Jump(3.5 * Second);
+        Time.Advance(TimeSpan.Zero);
+        await TimerAsync(0.1);
+        Assert.That(term.EndReason, Does.Contain("suspended"));
+    }
+
     // The next message of the leader would save the token too.
     [Test]
     public async Task Fencing_token_is_saved_before_its_term_begins()

@@ -59,6 +59,19 @@ public sealed class LeaseDurationTests
         Assert.That(UntilLapsed(), Is.LessThanOrEqualTo(4));
     }
 
+    [TestCase(false, 15)]
+    [TestCase(true, 4)]
+    public void Member_of_a_node_that_has_long_gone_limits_the_lease_only_if_that_node_is_back(bool isBack, int lasts)
+    {
+        CpgMember dead = new(new NodeId(9), 90, CpgReason.NodeUp);
+        Join(15, dead);
+        _rule.GroupChanged(new CpgGroupChanged([Self, dead, Second], [Second], []), Self, _now);
+        _rule.GroupChanged(new([Self, dead], [], [Second with { Reason = CpgReason.Leave }]), Self, _now);
+        Form(isBack ? LeaseScene.Nodes(1, 2, 3, 9) : LeaseScene.All);
+        _ = UntilLeading();
+        Assert.That(UntilLapsed(), Is.InRange(lasts * 0.95, lasts));
+    }
+
     // A candidate with the default may have joined and begun meanwhile.
     [Test]
     public void Leader_that_was_suspended_does_not_go_on_by_its_long_lease()
@@ -150,12 +163,12 @@ public sealed class LeaseDurationTests
         new LeaderElectionOptions { LeaseDuration = Length, Source = LeaderSource.Pacemaker }.Validate,
         Throws.ArgumentException.With.Message.Contains("Pacemaker"));
 
-    private void Join(int duration)
+    private void Join(int duration, params CpgMember[] listed)
     {
         (_now, _lease) = (new Moment(TimeSpan.TicksPerHour), default);
         _durations = new LeaseDurations(TimeSpan.FromSeconds(duration));
-        _rule = new ElectionRule(ElectionClock.Begin(DateTimeOffset.UnixEpoch, _now), _durations) { IsCandidate = true };
-        _rule.GroupChanged(new CpgGroupChanged([Self], [Self], []), Self, _now);
+        _rule = new(ElectionClock.Begin(DateTimeOffset.UnixEpoch, _now), _durations) { IsCandidate = true };
+        _rule.GroupChanged(new CpgGroupChanged([Self, .. listed], [Self], []), Self, _now);
         Form(LeaseScene.All);
     }
 

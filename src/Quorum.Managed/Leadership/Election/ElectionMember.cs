@@ -45,6 +45,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private Moment _termBegan;
     private Moment _candidateUntil;
     private Moment _steppedAt;
+    private Moment? _resumedAt;
     private Candidacy? _reportedTo;
     private string? _problem;
 
@@ -64,7 +65,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         _lease = lease;
         _memory = memory;
         _durations = durations;
-        _candidateUntil = time.Now();
+        _candidateUntil = _steppedAt = time.Now();
         _clock = memory.Recall(time.GetUtcNow(), time.Now());
         _rule = new ElectionRule(_clock, durations);
         // Write the file now, so that its memory is allocated and a later write cannot fail.
@@ -90,6 +91,9 @@ internal sealed class ElectionMember : IAsyncDisposable
     // The others are told at once when this connection ends, and wait for ElectionRule.Longest from then. A starved
     // thread pool would tell this process later. So each end of a term is computed before this is asked.
     private bool IsConnected => _group.Ipc.IsPeerConnected;
+
+    // After a stall, the next step can come before anybody asks why the term is ending.
+    private bool HasJustStalled => _time.Now() - _steppedAt > LongestStep || _time.Now() - _resumedAt < LongestStep;
 
     public bool IsSimulated => _group.Ipc.IsSimulated;
 
@@ -350,6 +354,7 @@ internal sealed class ElectionMember : IAsyncDisposable
                 RefuseGrace();
                 next = _rule.Step(now, lease);
                 Publish();
+                _resumedAt = now - _steppedAt > LongestStep ? now : _resumedAt;
                 _steppedAt = now;
             }
 
@@ -385,6 +390,12 @@ internal sealed class ElectionMember : IAsyncDisposable
             _rule.Limit(now, facts.Length);
         }
 
+        // A reload can bring the end forward. A term that lapses then must not name the end that it had before.
+        if (_term is not null && _rule.IsLeading)
+        {
+            _term.LastEnd = Moment.Earlier(_term.LastEnd, _rule.End(now));
+        }
+
         return (lease, now);
     }
 
@@ -393,7 +404,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         !IsConnected ? ElectionReasons.Disconnected
         : _lease.IsInquorate ? ElectionReasons.NotQuorate
         : _lease.Problem is { } problem ? "this node has no lease. " + problem.Message.TrimEnd('.')
-        : _time.Now() - _steppedAt > LongestStep ? ElectionReasons.Stalled
+        : HasJustStalled ? ElectionReasons.Stalled
         : ElectionReasons.NotRenewed(_durations);
 
     private NodeList ReadRing()

@@ -28,7 +28,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
     public SafeHandle? Presence => member.Presence;
 
-    // The last answer of RenewEnd while the term ran.
+    // The last answer of RenewEnd while the term ran, or an earlier end that the term has got since.
     public Moment LastEnd { get; set; } = end;
 
     public Moment? RenewEnd() => member.RenewEnd(this);

@@ -31,22 +31,26 @@ internal sealed class LeaseDurations(TimeSpan own)
 
     public void GroupChanged(CpgGroupChanged change, CpgMember self)
     {
-        foreach (CpgMember ended in change.Left.Where(static one => one.Reason is CpgReason.Leave or CpgReason.ProcessDown))
+        foreach (CpgMember left in change.Left)
         {
-            _ = _others.Remove(KeyOf(ended));
+            _ = _members.Remove(KeyOf(left));
+            if (left.Reason is CpgReason.Leave or CpgReason.ProcessDown)
+            {
+                _ = _others.Remove(KeyOf(left));
+            }
         }
 
+        // Only new members are added, because a dead one that RingChanged has dropped stays in each later list.
+        HashSet<(NodeId Node, uint Process)> before = _members;
         _members = [.. change.Members.Select(KeyOf).Where(member => member != KeyOf(self))];
-        foreach ((NodeId Node, uint Process) member in _members)
-        {
-            _ = _others.TryAdd(member, null);
-        }
+        Meet(_members.Except(before));
     }
 
     // corosync reports a ring after the changes of the group. So a candidate has ended if its node is back without it.
     // isFirst: of this connection, whose first list of members can have dead ones on nodes that have long gone.
     public void RingChanged(NodeList nodes, bool isFirst)
     {
+        Meet(_members.Where(member => nodes.Contains(member.Node)));
         foreach (((NodeId Node, uint Process) other, TimeSpan? duration) in _others)
         {
             if (nodes.Contains(other.Node) ? !_members.Contains(other) : isFirst && duration is null)
@@ -84,4 +88,12 @@ internal sealed class LeaseDurations(TimeSpan own)
     }
 
     private static (NodeId Node, uint Process) KeyOf(CpgMember member) => (member.NodeId, member.ProcessId);
+
+    private void Meet(IEnumerable<(NodeId Node, uint Process)> members)
+    {
+        foreach ((NodeId Node, uint Process) member in members)
+        {
+            _ = _others.TryAdd(member, null);
+        }
+    }
 }
