@@ -167,7 +167,8 @@ public sealed record QuorumMonitorOptions
     {
         if (value < least || value > TimeSpan.FromHours(1))
         {
-            throw new ArgumentOutOfRangeException(name, value, $"Must be between {Durations.Format(least)} and one hour.");
+            throw new ArgumentOutOfRangeException(
+                name, value, $"Must be between {Durations.Format(least)} and one hour.");
         }
     }
 }

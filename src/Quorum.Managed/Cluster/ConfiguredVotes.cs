@@ -32,7 +32,9 @@ internal sealed record ConfiguredVotes(
 
     // Null without a node list: nothing is known of the other nodes then.
     public static async ValueTask<ConfiguredVotes?> ReadAsync(
-        CmapConnection connection, IReadOnlyDictionary<NodeId, ConfiguredNode> nodes, CancellationToken cancellationToken)
+        CmapConnection connection,
+        IReadOnlyDictionary<NodeId, ConfiguredNode> nodes,
+        CancellationToken cancellationToken)
     {
         if (nodes.Count == 0)
         {

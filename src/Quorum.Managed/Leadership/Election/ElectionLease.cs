@@ -63,8 +63,8 @@ internal sealed class ElectionLease : IAsyncDisposable
             if (_monitor.Votes is { IsTwoNode: true, Nodes.Count: 1 })
             {
                 return Refuse(
-                    "corosync.conf has 'two_node: 1' and only one node. The line is left over from a cluster of two nodes. "
-                    + "Delete it, and run 'corosync-cfgtool -R'");
+                    "corosync.conf has 'two_node: 1' and only one node. The line is left over from a cluster of two "
+                    + "nodes. Delete it, and run 'corosync-cfgtool -R'");
             }
 
             QuorumSnapshot now = _monitor.Current;
@@ -124,7 +124,9 @@ internal sealed class ElectionLease : IAsyncDisposable
 
     // If the monitor has gone on to a newer ring, what it knows says nothing about this one.
     private Moment? OutsideStartedBy(RingId ring) =>
-        Facts?.Outside is { } outside && outside.RingSequence == ring.Sequence ? outside.StartedBy : _monitor.Time.Now();
+        Facts?.Outside is { } outside && outside.RingSequence == ring.Sequence
+            ? outside.StartedBy
+            : _monitor.Time.Now();
 
     // The uids are a text of their own, because options compare lists by reference, and each election has its own list.
     private readonly record struct Key(QuorumConnectionOptions Connection, string TrustedUids, TimeProvider? Time);

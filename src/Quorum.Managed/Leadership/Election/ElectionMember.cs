@@ -5,8 +5,8 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// This process as a member of an election's group: reads the group's events, and says what the rule tells it to. It
-// lives until it is disposed or its connection ends.
+// This process as a member of an election's group: gives the rule the group's events, and says what the rule tells it
+// to. It lives until it is disposed or its connection ends.
 internal sealed class ElectionMember : IAsyncDisposable
 {
     // How often the rule looks at the time. It also does so after each event.
@@ -88,8 +88,6 @@ internal sealed class ElectionMember : IAsyncDisposable
     // Whether the connection is still open.
     public bool IsRunning => !_running.IsCompleted && !_stop.IsCancellationRequested;
 
-    // The others are told at once when this connection ends, and wait for ElectionRule.Longest from then. A starved
-    // thread pool would tell this process later. So each end of a term is computed before this is asked.
     private bool IsConnected => _group.Ipc.IsPeerConnected;
 
     // After a stall, the next step can come before anybody asks why the term is ending.
@@ -144,9 +142,9 @@ internal sealed class ElectionMember : IAsyncDisposable
             if (!_clock.LeavesHigher(candidacy.TokenAbove, _time.Now()))
             {
                 throw new InvalidOperationException(
-                    $"Something that '{_name}' writes to has seen the fencing token {candidacy.TokenAbove}. No election "
-                    + "can give a higher one, because tokens are below 2^63. Find out who wrote it, and lower the "
-                    + "highest token that is stored there.");
+                    $"Something that '{_name}' writes to has seen the fencing token {candidacy.TokenAbove}. No "
+                    + "election can give a higher one, because tokens are below 2^63. Find out who wrote it, and lower "
+                    + "the highest token that is stored there.");
             }
 
             _clock.HearToken((long)candidacy.TokenAbove, _time.Now());
@@ -166,9 +164,9 @@ internal sealed class ElectionMember : IAsyncDisposable
         lock (_lock)
         {
             Moment now = Renew().Now;
-            if (term == _term && _rule.IsLeading && IsConnected)
+            if (term == _term && _rule.IsLeading && EndIfConnected(now) is { } end)
             {
-                return term.LastEnd = _rule.End(now);
+                return term.LastEnd = end;
             }
 
             if (!term.IsLost)
@@ -234,7 +232,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         try
         {
             Task watching = _pacemaker?.WatchAsync(_group, _stop.Token) ?? Task.CompletedTask;
-            Task reading = ReadAsync(_stop.Token);
+            Task reading = new ElectionReader(_group, _time, Read, ExtendTerm)
+                .RunAsync(_durations.Own > TimeSpan.Zero ? Tick : Timeout.InfiniteTimeSpan, _stop.Token);
             Task sending = SendLoopAsync(_stop.Token);
             Task first = await Task.WhenAny(reading, sending).ConfigureAwait(false);
             await _stop.CancelAsync().ConfigureAwait(false);
@@ -256,56 +255,6 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    private async Task ReadAsync(CancellationToken cancellationToken)
-    {
-        Task arrival = Task.CompletedTask;
-        TimeSpan pause = _durations.Own > TimeSpan.Zero ? Tick : Timeout.InfiniteTimeSpan;
-        while (true)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-
-            // The time is read first: a candidate can join while this process is suspended after the look.
-            Moment lookedAt = _time.Now();
-            if (!TryReadEvent())
-            {
-                ExtendTerm(lookedAt);
-                arrival = arrival.IsCompleted ? WaitForEventAsync() : arrival;
-                await arrival.WaitAsync(pause, _time, cancellationToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        // It never fails: the next use of the connection reports the error again.
-        async Task WaitForEventAsync() =>
-            await _group.WaitForEventAsync(cancellationToken).AsTask()
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    // False if no event was waiting.
-    private bool TryReadEvent()
-    {
-        try
-        {
-            if (_group.TakeNotification() is not { } notification)
-            {
-                return false;
-            }
-
-            lock (_lock)
-            {
-                Read(notification);
-            }
-
-            _ = _event.Release();
-        }
-        catch (QuorumException e) when (e is not QuorumConnectionClosedException)
-        {
-            // Somebody sent a message that is too long to be one of an election.
-        }
-
-        return true;
-    }
-
     private void ExtendTerm(Moment allReadAt)
     {
         lock (_lock)
@@ -319,21 +268,26 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private void Read(CpgNotification notification)
     {
-        switch (notification)
+        lock (_lock)
         {
-            case CpgMessage message when ElectionMessage.Read(message.Data.Span) is { } said:
-                _rule.Read(message.Sender, said, _time.Now());
-                _memory.Keep(_clock);
-                break;
-            case CpgGroupChanged change:
-                _rule.GroupChanged(change, _group.Self!.Value, _time.Now());
-                break;
-            case CpgRingChanged ring:
-                _rule.RingChanged(ring.RingId, ring.Members, _time.Now());
-                break;
-            default:
-                break;
+            switch (notification)
+            {
+                case CpgMessage message when ElectionMessage.Read(message.Data.Span) is { } said:
+                    _rule.Read(message.Sender, said, _time.Now());
+                    _memory.Keep(_clock);
+                    break;
+                case CpgGroupChanged change:
+                    _rule.GroupChanged(change, _group.Self!.Value, _time.Now());
+                    break;
+                case CpgRingChanged ring:
+                    _rule.RingChanged(ring.RingId, ring.Members, _time.Now());
+                    break;
+                default:
+                    break;
+            }
         }
+
+        _ = _event.Release();
     }
 
     private async Task SendLoopAsync(CancellationToken cancellationToken)
@@ -399,6 +353,10 @@ internal sealed class ElectionMember : IAsyncDisposable
         return (lease, now);
     }
 
+    // The others are told at once when this connection ends, and wait for ElectionRule.Longest from then. A starved
+    // thread pool would tell this process later. So the connection is checked after the time was read.
+    private Moment? EndIfConnected(Moment now) => IsConnected ? _rule.End(now) : null;
+
     // Why the time of a term has run out, or is about to.
     private string WhyNotRenewed() =>
         !IsConnected ? ElectionReasons.Disconnected
@@ -451,7 +409,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             // Elected again while the last work still ran, which was then told of a higher token.
             _rule.GiveUp();
         }
-        else if (_wanted is { } wanted && _rule.End(_time.Now()) is var end && IsConnected)
+        else if (_wanted is { } wanted && EndIfConnected(_time.Now()) is { } end)
         {
             _memory.Keep(_clock);
             _termBegan = _time.Now();

@@ -68,7 +68,8 @@ internal sealed class ElectionMemory : IDisposable
             return new ElectionMemory(path, null, reason);
         }
 
-        return new ElectionMemory(path, file, canWrite ? null : "it belongs to root, and this process may only read it");
+        return new ElectionMemory(
+            path, file, canWrite ? null : "it belongs to root, and this process may only read it");
     }
 
     public ElectionClock Recall(DateTimeOffset wallClock, Moment now) =>

@@ -22,12 +22,14 @@ internal static class ElectionReasons
     private const string Option = "LeaseDuration (--lease-duration)";
 
     public static string NotRenewed(LeaseDurations durations) =>
-        "the lease was not renewed in time, because messages did not get through the cluster. " + durations.Shorter switch
+        "the lease was not renewed in time, because messages did not get through the cluster. "
+        + durations.Shorter switch
         {
             (var node, null) =>
                 $"The {Option} did not apply, because a candidate on node {node} has not answered. Check that process",
             (var node, { } other) =>
-                $"A candidate on node {node} limited the lease to {TextOf(other)}. Give all candidates the same {Option}",
+                $"A candidate on node {node} limited the lease to {TextOf(other)}. "
+                + $"Give all candidates the same {Option}",
             null => $"That happens when any node dies, is cut off or loses packets. A longer {Option} keeps a leader "
                 + "working through the trouble of other nodes",
         };
@@ -37,13 +39,13 @@ internal static class ElectionReasons
         + "when all nodes are members";
 
     public static string SilentLeader(NodeId node, TimeSpan duration) =>
-        $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait ends "
-        + "after that time, or with that process";
+        $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait "
+        + "ends after that time, or with that process";
 
     // The warnings are whole sentences, for Candidacy.Warn.
     public static string BelowDefault(string election, TimeSpan own, TimeSpan byDefault) =>
-        $"The {Option} of '{election}' is {TextOf(own)}, but a lease lasts at least {TextOf(byDefault)} at the timeouts "
-        + "of this cluster. Raise the value, or remove it.";
+        $"The {Option} of '{election}' is {TextOf(own)}, but a lease lasts at least {TextOf(byDefault)} at the "
+        + "timeouts of this cluster. Raise the value, or remove it.";
 
     public static string Disagreement(string election, NodeId node, TimeSpan other, TimeSpan own) =>
         $"The candidates for '{election}' disagree about {Option}: one on node {node} has {TextOf(other)}, and this "

@@ -298,7 +298,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
             return null;
         }
 
-        ((NodeId node, _), Moment until) = _others.Count > 0 ? _others.MaxBy(static other => other.Value.Ticks) : default;
+        ((NodeId node, _), Moment until) =
+            _others.Count > 0 ? _others.MaxBy(static other => other.Value.Ticks) : default;
         if (until <= now)
         {
             return MayBeginWith(lease, now) ? null : ElectionReasons.OutsideLeader(durations.Longest);

@@ -86,8 +86,9 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         _timing.ReadAgain();
     }
 
-    // A monitor that connects after a reload waits only by the new timeouts, so a running lease gets the new length. That
-    // counts from the last reading of the old timeouts. From the old proof, it could be over at once on a healthy node.
+    // A monitor that connects after a reload waits only by the new timeouts, so a running lease gets the new length.
+    // That counts from the last reading of the old timeouts. From the old proof, it could be over at once on a healthy
+    // node.
     public void ConfigurationRead(DaemonConfiguration configuration)
     {
         (Moment beforeReload, TimeSpan oldLength) = (_timing.AskedAt, _timing.Lease);
