@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
@@ -10,13 +11,16 @@ public sealed class ElectionMemberTests : SimulatorFixture
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private ConcurrentQueue<Exception?> _reports = null!;
+    private InterruptedClock _clock = null!;
     private ElectionMember _member = null!;
 
     [SetUp]
     public async Task JoinAsync()
     {
         _reports = [];
-        _member = await ElectionMember.JoinAsync(Name, OptionsAt(1), Time, null, new(default), _reports.Enqueue, default);
+        _clock = new(Time);
+        _member = await ElectionMember.JoinAsync(
+            Name, OptionsAt(1), _clock, null, new(default), _reports.Enqueue, default);
     }
 
     [TearDown]
@@ -287,6 +291,34 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Time.Advance(TimeSpan.Zero);
         await TimerAsync(0.1);
         Assert.That(term.EndReason, Does.Contain("suspended"));
+    }
+
+    [Test]
+    public async Task Term_is_lost_by_a_suspension_while_its_lease_is_read()
+    {
+        ElectionTerm term = await LeadAsync();
+        _clock.InterruptAt(1, after: () => Time.Jump(TimeSpan.FromMinutes(1)));
+        _ = term.RenewEnd();
+        Assert.That(term.IsLost);
+    }
+
+    [Test]
+    public async Task End_that_is_read_while_the_connection_ends_is_within_the_wait_of_the_others([Values] bool isEarly)
+    {
+        ElectionTerm term = await LeadAsync();
+        Moment othersLead = Time.Now() + ElectionRule.Longest;
+        using Socket socket = new(new SafeSocketHandle(term.Presence!.DangerousGetHandle(), ownsHandle: false));
+        _clock.InterruptAt(0);
+        _ = term.RenewEnd();
+
+        _clock.InterruptAt(isEarly ? 1 : _clock.Readings, before: () =>
+        {
+            socket.Shutdown(SocketShutdown.Both);
+            Time.Jump(Second);
+        });
+        Moment? end = term.RenewEnd();
+        _clock.InterruptAt(0);
+        Assert.That(end <= othersLead);
     }
 
     // The next message of the leader would save the token too.

@@ -33,6 +33,17 @@ public sealed class ElectionLeaseTests
         Assert.That(Monitors().Except(before).Count(), Is.EqualTo(1));
     }
 
+    [Test]
+    public async Task Election_that_starts_while_the_last_one_ends_gets_a_running_monitor()
+    {
+        CorosyncConnectionOptions options = new() { Endpoint = QuorumEndpoint.Path("/nonexistent/meanwhile") };
+        HashSet<object?> before = Monitors();
+        Task ending = new ElectionLease(options, new MonitorClock()).DisposeAsync().AsTask();
+        await using ElectionLease next = new(options, new MonitorClock());
+        await ending;
+        Assert.That(Monitors().Except(before).Count(), Is.EqualTo(1));
+    }
+
     // The monitors of elections, as the metrics list them.
     private static HashSet<object?> Monitors()
     {

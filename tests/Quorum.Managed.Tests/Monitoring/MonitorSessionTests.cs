@@ -107,6 +107,28 @@ public sealed class MonitorSessionTests
     }
 
     [Test]
+    public async Task Ring_that_was_reported_just_before_a_stall_and_is_read_after_it_ends_no_doubt()
+    {
+        _daemon.Timing = LeaseScene.TimingOf(10_000_000, 12_000_000, 700);
+        _daemon.Asked = () => _daemon.Token = _daemon.Token!.Value with { Received = (ulong)_daemon.Answers };
+        await using QuorumMonitor monitor = Start(QuorumAssurance.Live);
+        await PassUntilAsync(() => monitor.Current.IsQuorate, "the first yes");
+
+        TimeSpan stall = TimeSpan.FromSeconds(10);
+        _daemon.Looked = () =>
+        {
+            _daemon.Looked = null;
+            _daemon.Say(true, Ring with { Sequence = 13 }, LeaseScene.All);
+            _time.Jump(stall);
+            _daemon.Stall = new StallRecord(_time.GetUtcNow(), stall);
+        };
+        await PassUntilAsync(() => monitor.Current.RingSequence == 13, "the new ring");
+        int answers = _daemon.Answers;
+        await PassUntilAsync(() => _daemon.Answers > answers + 6, "more answers");
+        Assert.That(monitor.Current.IsQuorate, Is.False);
+    }
+
+    [Test]
     public async Task Question_that_fails_ends_the_connection_only_if_that_is_closed([Values] bool isClosed)
     {
         _daemon.Asked = () =>

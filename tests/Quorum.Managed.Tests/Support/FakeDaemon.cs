@@ -49,6 +49,15 @@ internal sealed class FakeDaemon
     // Runs in the monitor's thread, before each answer.
     public Action? Asked { get; set; }
 
+    // An answer takes until this completes.
+    public Task Answered { get; set; } = Task.CompletedTask;
+
+    // Runs in the monitor's thread, after each look that has found no notification.
+    public Action? Looked { get; set; }
+
+    // Runs in the monitor's thread, before each reading of the token's counters or of the record of stalls.
+    public Action? ReadsStatistics { get; set; }
+
     // Disposing a connection takes until this completes.
     public Task Closed { get; set; } = Task.CompletedTask;
 
@@ -181,6 +190,11 @@ internal sealed class FakeDaemon
                 events.Reader.Completion.GetAwaiter().GetResult();
             }
 
+            if (notification is null)
+            {
+                daemon.Looked?.Invoke();
+            }
+
             return notification;
         }
 
@@ -207,6 +221,7 @@ internal sealed class FakeDaemon
         {
             _ = options;
             daemon.Asked?.Invoke();
+            await daemon.Answered;
             if (daemon._hang is { } hang)
             {
                 await hang.Task.WaitAsync(cancellationToken);
@@ -220,8 +235,11 @@ internal sealed class FakeDaemon
             }
         }
 
-        public ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken) =>
-            daemon.RecordError is { } error ? throw error : new(daemon.Stall);
+        public ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken)
+        {
+            daemon.ReadsStatistics?.Invoke();
+            return daemon.RecordError is { } error ? throw error : new(daemon.Stall);
+        }
 
         public ProofResult FollowProofs(TimeSpan interval)
         {
@@ -229,8 +247,11 @@ internal sealed class FakeDaemon
             return daemon.Proof;
         }
 
-        public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
-            daemon.TokenError is { } error ? throw error : new(daemon.Token);
+        public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken)
+        {
+            daemon.ReadsStatistics?.Invoke();
+            return daemon.TokenError is { } error ? throw error : new(daemon.Token);
+        }
 
         public async ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken end)
         {
