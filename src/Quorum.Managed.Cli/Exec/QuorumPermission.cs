@@ -34,7 +34,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
     // Quorate, but for less than the settle time, is not success.
     public override int MissingCode => _snapshot.IsQuorate ? ExitCodes.NotQuorate : ExitCodes.For(_snapshot.State);
 
-    private Moment LeaseEnd => Moment.At(_snapshot.LeaseEnd ?? 0);
+    private Moment LeaseEnd => _snapshot.LeasedUntil ?? default;
 
     private StopPlan Plan => new(grace, _period?.LeastLeft);
 

@@ -110,7 +110,7 @@ internal sealed class GatewayStatus(
     {
         // Read each clock only once for all times. Read the wall clock first, so that validUntil is never too late.
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        TimeSpan? left = snapshot.LeaseEnd is { } end ? Moment.At(end) - monitor.Time.Now() : null;
+        TimeSpan? left = snapshot.LeasedUntil - monitor.Time.Now();
         left = left < TimeSpan.Zero ? TimeSpan.Zero : left;
         json.WriteString("state", QuorumStateNames.NameOf(snapshot.State));
         json.WriteBoolean("quorate", snapshot.IsQuorate);

@@ -165,7 +165,7 @@ internal sealed class StateFile(
 
         // Without a lease, corosync's answer is valid for as long as the monitor accepts it.
         TimeSpan left = monitors.MaxStaleness - (monitor.ConfirmationAge ?? TimeSpan.Zero);
-        Moment end = snapshot.LeaseEnd is { } leaseEnd ? Moment.At(leaseEnd) : _clock.Now() + left;
+        Moment end = snapshot.LeasedUntil ?? _clock.Now() + left;
         DateTimeOffset wallEnd = snapshot.ValidUntil ?? DateTimeOffset.UtcNow + left;
         return StateWord.Quorate(format, end, wallEnd.UtcDateTime, ring);
     }

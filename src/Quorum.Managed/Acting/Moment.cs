@@ -32,17 +32,10 @@ internal readonly record struct Moment(long Ticks)
 
 internal static class MomentOfClock
 {
-    // The moment that was handed on as nanoseconds. The clock of a test may begin in the year 1, and its nanoseconds do
-    // not fit into the number then. Their difference is right all the same.
-    public static Moment At(this TimeProvider time, long nanoseconds)
-    {
-        Moment now = time.Now();
-        return now + TimeSpan.FromTicks((nanoseconds - now.Nanoseconds) / TimeSpan.NanosecondsPerTick);
-    }
-
     public static Moment Now(this TimeProvider time)
     {
         (long seconds, long rest) = Math.DivRem(time.GetTimestamp(), time.TimestampFrequency);
-        return new Moment((seconds * TimeSpan.TicksPerSecond) + (rest * TimeSpan.TicksPerSecond / time.TimestampFrequency));
+        return new Moment(
+            (seconds * TimeSpan.TicksPerSecond) + (rest * TimeSpan.TicksPerSecond / time.TimestampFrequency));
     }
 }

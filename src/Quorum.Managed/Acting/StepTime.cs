@@ -39,9 +39,9 @@ internal static class StepTime
     // that saw the end first, and returned, would count as finished.
     public static TimeSpan? LeftOfLease(IQuoratePeriods monitor)
     {
-        while (monitor.Current.LeaseEnd is { } end)
+        while (monitor.Current.LeasedUntil is { } end)
         {
-            if (monitor.Time.At(end) - monitor.Time.Now() is { Ticks: > 0 } left)
+            if (end - monitor.Time.Now() is { Ticks: > 0 } left)
             {
                 return left;
             }

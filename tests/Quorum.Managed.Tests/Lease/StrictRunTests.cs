@@ -170,7 +170,7 @@ public sealed class StrictRunTests : MonitorFixture
         Moment start = Prove();
         await PassStepAsync(proofs: false);
         await PassStepAsync(proofs: false);
-        Assert.That(Time.At(monitor.Current.LeaseEnd!.Value) - start, Is.EqualTo(TimeSpan.FromMilliseconds(3404)));
+        Assert.That(monitor.Current.LeasedUntil - start, Is.EqualTo(TimeSpan.FromMilliseconds(3404)));
     }
 
     [Test]

@@ -39,8 +39,8 @@ internal sealed class ElectionLease : IAsyncDisposable
     }
 
     public QuorumLease? Current =>
-        _monitor.Current is { LeaseEnd: { } end, IsExclusive: true, RingId: { } ring } now && !HasTwoNodes
-            ? new QuorumLease(ring, now.Members, _monitor.Time.At(end), OutsideStartedBy(ring))
+        _monitor.Current is { LeasedUntil: { } end, IsExclusive: true, RingId: { } ring } now && !HasTwoNodes
+            ? new QuorumLease(ring, now.Members, end, OutsideStartedBy(ring))
             : null;
 
     // Null while the timeouts are not known.
