@@ -8,6 +8,8 @@ namespace Quorum.Managed.Ipc;
 /// </summary>
 public sealed record IpcConnectionOptions
 {
+    internal static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>The largest <see cref="MaxMessageSize"/>, in bytes: 64 MiB.</summary>
     public const int LargestMaxMessageSize = 64 * 1024 * 1024;
 
@@ -18,7 +20,7 @@ public sealed record IpcConnectionOptions
     /// Defaults to 5 s. The time limit for connecting: retries while the daemon starts, the handshake, and mapping.
     /// <see cref="Timeout.InfiniteTimeSpan"/> waits forever.
     /// </summary>
-    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan ConnectTimeout { get; init; } = DefaultConnectTimeout;
 
     /// <summary>
     /// Defaults to 64 KiB. The largest message in bytes, 12328 to 64 MiB. The daemon creates three rings of this size

@@ -73,8 +73,8 @@ internal sealed class ExpiryTimers(Action startThread, Action wakeThread)
     private sealed class ExpiryTimer(ExpiryTimers all, TimeProvider time, Action expire) : IExpiryTimer
     {
         private readonly Lock _gate = new();
-        private readonly TimeProvider _realTime = time as MonitorClock ?? TimeProvider.System;
-        private readonly ITimer? _timerOfClock = time is MonitorClock
+        private readonly TimeProvider _realTime = MonitorClock.IsReal(time) ? time : TimeProvider.System;
+        private readonly ITimer? _timerOfClock = MonitorClock.IsReal(time)
             ? null
             : time.CreateTimer(
                 static state => ((Action)state!)(), expire, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

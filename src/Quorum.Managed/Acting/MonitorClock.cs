@@ -19,6 +19,13 @@ internal class MonitorClock : TimeProvider
             ? BootClock.Read() ?? throw new InvalidOperationException("CLOCK_BOOTTIME can no longer be read.")
             : base.GetTimestamp();
 
+    // The clock of a monitor or an election whose user has given this provider.
+    public static TimeProvider For(TimeProvider? provider) =>
+        provider is null || ReferenceEquals(provider, System) ? new MonitorClock() : provider;
+
+    // False for a clock that a user has given, such as a test's. All real clocks show the same time.
+    public static bool IsReal(TimeProvider time) => time is MonitorClock;
+
     // Zero for other clocks.
     public static TimeSpan SuspendedBy(TimeProvider time) => (time as MonitorClock)?.Suspended ?? TimeSpan.Zero;
 }

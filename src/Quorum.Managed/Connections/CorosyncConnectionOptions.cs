@@ -23,7 +23,7 @@ public record CorosyncConnectionOptions
     /// check for corosync 2.x, and the first request. Defaults to 5 s. <see cref="Timeout.InfiniteTimeSpan"/> waits
     /// forever, as libquorum does.
     /// </summary>
-    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan ConnectTimeout { get; init; } = IpcConnectionOptions.DefaultConnectTimeout;
 
     /// <summary>
     /// The time limit for one request, including the wait for other threads' requests. Defaults to 5 s. During a change

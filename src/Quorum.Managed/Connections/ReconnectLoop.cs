@@ -47,6 +47,9 @@ internal static class ReconnectPause
     // The share of a pause by which it may be shortened at random.
     private const double Jitter = 0.5;
 
+    // With the default pauses of a monitor.
+    public static Backoff CreateBackoff() => CreateBackoff(new QuorumMonitorOptions());
+
     public static Backoff CreateBackoff(QuorumMonitorOptions options) =>
         new(options.ReconnectDelay, options.ReconnectMaxDelay, Jitter);
 

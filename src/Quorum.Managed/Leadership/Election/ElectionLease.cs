@@ -22,7 +22,7 @@ internal sealed class ElectionLease : IAsyncDisposable
         _key = new Key(
             options with { AdditionalTrustedUids = [] },
             string.Join(',', options.AdditionalTrustedUids.Distinct().Order()),
-            time is MonitorClock ? null : time);
+            MonitorClock.IsReal(time) ? null : time);
         lock (Gate)
         {
             (QuorumMonitor? monitor, int users) = Monitors.GetValueOrDefault(_key);

@@ -12,7 +12,7 @@ internal sealed class LeaseGroup(CpgConnectionOptions options, TimeProvider time
 {
     public const string NamePrefix = "quorum_managed.lease.";
 
-    private readonly Backoff _backoff = ReconnectPause.CreateBackoff(new QuorumMonitorOptions());
+    private readonly Backoff _backoff = ReconnectPause.CreateBackoff();
     private volatile ProofResult _newest = new(null, null);
     private volatile Interval? _interval;
 

@@ -14,7 +14,7 @@ internal sealed class LeaseGroups
     // Nothing is sent before the first call of Follow.
     public User Use(CorosyncConnection daemon, CorosyncConnectionOptions options, TimeProvider time) => new(
         this,
-        new Key(daemon.Address, daemon.Daemon, time is MonitorClock ? null : time),
+        new Key(daemon.Address, daemon.Daemon, MonitorClock.IsReal(time) ? null : time),
         ServiceOptions.Of<CpgConnectionOptions>(options) with
         {
             // A join and a message wait while corosync forms a ring. A new connection would only cost more time.
