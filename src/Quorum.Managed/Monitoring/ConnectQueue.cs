@@ -8,16 +8,14 @@ internal sealed class ConnectQueue(TimeProvider? time = null)
     // If an attempt takes longer, the next one starts beside it.
     private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(50);
 
-    private readonly Lock _lock = new();
-
     // Has only the endpoints that are in use, because each simulator has a new one.
-    private readonly Dictionary<QuorumEndpoint, (SemaphoreSlim Turn, int Users)> _queues = [];
+    private readonly SharedObjects<QuorumEndpoint, SemaphoreSlim> _turns = new();
 
     public async Task<QuorumConnection> ConnectAsync(
         QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
         Task<QuorumConnection> connecting;
-        SemaphoreSlim turn = Join(options.Endpoint);
+        SemaphoreSlim turn = _turns.Acquire(options.Endpoint, static () => new SemaphoreSlim(1));
         try
         {
             await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -29,36 +27,9 @@ internal sealed class ConnectQueue(TimeProvider? time = null)
         }
         finally
         {
-            Leave(options.Endpoint);
+            _ = _turns.Release(options.Endpoint);
         }
 
         return await connecting.ConfigureAwait(false);
-    }
-
-    private SemaphoreSlim Join(QuorumEndpoint endpoint)
-    {
-        lock (_lock)
-        {
-            (SemaphoreSlim? turn, int users) = _queues.GetValueOrDefault(endpoint);
-            turn ??= new SemaphoreSlim(1);
-            _queues[endpoint] = (turn, users + 1);
-            return turn;
-        }
-    }
-
-    private void Leave(QuorumEndpoint endpoint)
-    {
-        lock (_lock)
-        {
-            (SemaphoreSlim turn, int users) = _queues[endpoint];
-            if (users == 1)
-            {
-                _queues.Remove(endpoint);
-            }
-            else
-            {
-                _queues[endpoint] = (turn, users - 1);
-            }
-        }
     }
 }

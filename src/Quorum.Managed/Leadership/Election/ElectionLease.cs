@@ -9,8 +9,7 @@ internal sealed class ElectionLease : IAsyncDisposable
     private const string UsePacemaker =
         "let Pacemaker choose the leader: add an ocf:quorum:leader resource, and use LeaderSource.Pacemaker";
 
-    private static readonly Lock Gate = new();
-    private static readonly Dictionary<Key, (QuorumMonitor Monitor, int Users)> Monitors = [];
+    private static readonly SharedObjects<Key, QuorumMonitor> Monitors = new();
 
     private readonly Key _key;
     private readonly QuorumMonitor _monitor;
@@ -23,19 +22,13 @@ internal sealed class ElectionLease : IAsyncDisposable
             options with { AdditionalTrustedUids = [] },
             string.Join(',', options.AdditionalTrustedUids.Distinct().Order()),
             MonitorClock.IsReal(time) ? null : time);
-        lock (Gate)
+        _monitor = Monitors.Acquire(_key, () =>
         {
-            (QuorumMonitor? monitor, int users) = Monitors.GetValueOrDefault(_key);
-            if (monitor is null)
-            {
-                monitor = new QuorumMonitor(
-                    new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options }, time);
-                monitor.Start();
-            }
-
-            Monitors[_key] = (monitor, users + 1);
-            _monitor = monitor;
-        }
+            QuorumMonitor monitor =
+                new(new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options }, time);
+            monitor.Start();
+            return monitor;
+        });
     }
 
     public QuorumLease? Current =>
@@ -99,24 +92,10 @@ internal sealed class ElectionLease : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0 && Monitors.Release(_key))
         {
-            return;
+            await _monitor.DisposeAsync().ConfigureAwait(false);
         }
-
-        lock (Gate)
-        {
-            int users = Monitors[_key].Users - 1;
-            if (users > 0)
-            {
-                Monitors[_key] = (_monitor, users);
-                return;
-            }
-
-            _ = Monitors.Remove(_key);
-        }
-
-        await _monitor.DisposeAsync().ConfigureAwait(false);
     }
 
     public static QuorumException Refuse(string why) =>

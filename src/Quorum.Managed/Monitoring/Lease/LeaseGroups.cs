@@ -7,8 +7,7 @@ namespace Quorum.Managed;
 // Thread-safe.
 internal sealed class LeaseGroups
 {
-    private readonly Lock _lock = new();
-    private readonly Dictionary<Key, Shared> _groups = [];
+    private readonly SharedObjects<Key, Shared> _groups = new();
 
     // daemon: the monitor's connection. Two endpoints can name one daemon, so the daemon that has answered decides.
     // Nothing is sent before the first call of Follow.
@@ -38,13 +37,9 @@ internal sealed class LeaseGroups
         {
             if (_shared is null || interval != _interval)
             {
-                lock (groups._lock)
-                {
-                    _shared ??= groups._groups.GetValueOrDefault(key) ?? new Shared(new LeaseGroup(options, time));
-                    groups._groups[key] = _shared;
-                    _shared.Intervals[this] = _interval = interval;
-                    _shared.Update();
-                }
+                _shared ??= groups._groups.Acquire(key, () => new Shared(new LeaseGroup(options, time)));
+                _interval = interval;
+                _shared.SetInterval(this, interval);
             }
 
             return _shared.Group.Newest;
@@ -58,19 +53,11 @@ internal sealed class LeaseGroups
                 return;
             }
 
-            lock (groups._lock)
+            shared.RemoveInterval(this);
+            if (groups._groups.Release(key))
             {
-                _ = shared.Intervals.Remove(this);
-                if (shared.Intervals.Count > 0)
-                {
-                    shared.Update();
-                    return;
-                }
-
-                _ = groups._groups.Remove(key);
+                await shared.StopAsync().ConfigureAwait(false);
             }
-
-            await shared.StopAsync().ConfigureAwait(false);
         }
     }
 
@@ -78,18 +65,33 @@ internal sealed class LeaseGroups
     private sealed class Shared(LeaseGroup group)
     {
         private readonly CancellationTokenSource _stop = new();
+        private readonly Lock _lock = new();
+
+        // They differ only while the monitors learn of a reload of corosync.conf one after the other.
+        private readonly Dictionary<User, TimeSpan> _intervals = [];
         private Task? _running;
 
         public LeaseGroup Group => group;
 
-        // They differ only while the monitors learn of a reload of corosync.conf one after the other.
-        public Dictionary<User, TimeSpan> Intervals { get; } = [];
-
-        // Called with the lock.
-        public void Update()
+        public void SetInterval(User user, TimeSpan interval)
         {
-            group.SetInterval(Intervals.Values.Min());
-            _running ??= Detached.Run(() => Task.Run(() => group.RunAsync(_stop.Token), CancellationToken.None));
+            lock (_lock)
+            {
+                _intervals[user] = interval;
+                group.SetInterval(_intervals.Values.Min());
+                _running ??= Detached.Run(() => Task.Run(() => group.RunAsync(_stop.Token), CancellationToken.None));
+            }
+        }
+
+        public void RemoveInterval(User user)
+        {
+            lock (_lock)
+            {
+                if (_intervals.Remove(user) && _intervals.Count > 0)
+                {
+                    group.SetInterval(_intervals.Values.Min());
+                }
+            }
         }
 
         public async Task StopAsync()
