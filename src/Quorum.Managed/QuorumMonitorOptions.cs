@@ -127,10 +127,6 @@ public sealed record QuorumMonitorOptions
     /// </summary>
     public Action<Exception>? UnobservedError { get; init; }
 
-    // The monitor that uses this copy of the options, for its metrics. It is null in the options that a user passes in,
-    // because several monitors can share those.
-    internal MonitorIdentity? Identity { get; init; }
-
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,
     // each such program would have to wait for the daemon's timeouts.
     internal bool AsksOnce { get; init; }

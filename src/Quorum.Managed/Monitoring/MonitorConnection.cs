@@ -3,6 +3,10 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
+// Makes one attempt to connect a monitor. Tests replace it.
+internal delegate ValueTask<IMonitorConnection> MonitorConnector(
+    QuorumMonitorOptions options, MonitorIdentity identity, TimeProvider time, CancellationToken cancellationToken);
+
 // The part of a connection that a monitor uses. Tests replace it.
 internal interface IMonitorConnection : IAsyncDisposable
 {
@@ -76,9 +80,9 @@ internal sealed class MonitorConnection : IMonitorConnection
     public bool IsSimulated => _connection.Ipc.IsSimulated;
 
     public static async ValueTask<IMonitorConnection> ConnectAsync(
-        QuorumMonitorOptions options, TimeProvider time, CancellationToken cancellationToken)
+        QuorumMonitorOptions options, MonitorIdentity identity, TimeProvider time, CancellationToken cancellationToken)
     {
-        Activity? activity = QuorumTelemetry.StartConnect(options.Identity!);
+        Activity? activity = QuorumTelemetry.StartConnect(identity);
         try
         {
             QuorumConnectionOptions limited = options.Connection with
@@ -97,7 +101,7 @@ internal sealed class MonitorConnection : IMonitorConnection
             DaemonRecords records = new(limited, share > ShortestRead ? share : ShortestRead);
             return new MonitorConnection(
                 connection,
-                options.Identity!,
+                identity,
                 records,
                 options.Connection.Model == QuorumModel.V0 ? token => ProbeModelV1Async(limited, token) : null,
                 options.Assurance == QuorumAssurance.Leased

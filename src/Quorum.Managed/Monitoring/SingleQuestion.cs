@@ -54,7 +54,8 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
             limit).ConfigureAwait(false);
         using MonitorIdentity identity = MonitorIdentity.Take("quorum");
         using MonitorCore core = new(
-            new QuorumMonitorOptions { AsksOnce = true, Identity = identity, MaxStaleness = options.ConnectTimeout },
+            new QuorumMonitorOptions { AsksOnce = true, MaxStaleness = options.ConnectTimeout },
+            identity,
             new MonitorClock(),
             static _ => { });
         try

@@ -16,9 +16,9 @@ internal static class CoreScenarios
     {
         SuspendableTimeProvider time = new();
         using MonitorIdentity identity = MonitorIdentity.Take("interleaving");
-        QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.None, Identity = identity };
+        QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.None };
         List<QuorumSnapshot> changes = [];
-        MonitorCore core = new(options, time, changes.Add);
+        MonitorCore core = new(options, identity, time, changes.Add);
         Schedule.Run(seed, Report, Read, Read, Disturb);
         core.Dispose();
         Expect.That(

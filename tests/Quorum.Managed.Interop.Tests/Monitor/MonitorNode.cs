@@ -83,7 +83,7 @@ internal sealed partial class MonitorNode : IAsyncDisposable
 
     // Connects inside the node's network namespace.
     private async ValueTask<IMonitorConnection> ConnectAsync(
-        QuorumMonitorOptions options, TimeProvider time, CancellationToken cancellationToken)
+        QuorumMonitorOptions options, MonitorIdentity identity, TimeProvider time, CancellationToken cancellationToken)
     {
         QuorumConnectionOptions limited = options.Connection with { RequestTimeout = options.MaxStaleness };
         QuorumConnection connection = await _node.Network.RunAsync(() => QuorumConnection.Connect(limited));
@@ -91,7 +91,7 @@ internal sealed partial class MonitorNode : IAsyncDisposable
             limited,
             options.MaxStaleness / 4,
             async (cmap, map, _) => await _node.Network.RunAsync(() => CmapConnection.Connect(cmap, map)));
-        return new MonitorConnection(connection, options.Identity!, records);
+        return new MonitorConnection(connection, identity, records);
     }
 
     private void OnChanged(object? sender, QuorumSnapshot snapshot)

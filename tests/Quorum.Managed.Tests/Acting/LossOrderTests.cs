@@ -13,7 +13,7 @@ public sealed class LossOrderTests
     public async Task Finished_work_hears_after_running_work_and_takes_no_time_of_the_thread_that_ends_the_period()
     {
         using MonitorIdentity identity = MonitorIdentity.Take("period");
-        using MonitorCore core = new(new() { Identity = identity }, new SuspendableTimeProvider(), static _ => { });
+        using MonitorCore core = new(new(), identity, new SuspendableTimeProvider(), static _ => { });
         QuoratePeriod period = new(core, default, null);
         KeepTokenThatReportsItsTurn(period.Finished);
         TaskCompletionSource<(bool, bool)> seen = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -109,7 +109,7 @@ public sealed class PeriodWorkTests
     public async Task Quorate_period_is_lost_at_once_and_has_ended_with_the_one_before()
     {
         using MonitorIdentity identity = MonitorIdentity.Take("period");
-        using MonitorCore core = new(new() { Identity = identity }, new SuspendableTimeProvider(), static _ => { });
+        using MonitorCore core = new(new(), identity, new SuspendableTimeProvider(), static _ => { });
         QuoratePeriod before = new(core, default, null);
         QuoratePeriod period = new(core, default, before);
 

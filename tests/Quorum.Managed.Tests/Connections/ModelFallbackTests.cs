@@ -153,12 +153,11 @@ public sealed class ModelFallbackTests(bool is2x)
         using MonitorIdentity identity = MonitorIdentity.Take("old");
         QuorumMonitorOptions options = new()
         {
-            Identity = identity,
             MaxStaleness = Wait.Bound,
             Connection = Options with { Model = QuorumModel.V0 },
         };
         await using IMonitorConnection monitor =
-            await MonitorConnection.ConnectAsync(options, TimeProvider.System, default);
+            await MonitorConnection.ConnectAsync(options, identity, TimeProvider.System, default);
         Assert.That(await monitor.ReadStallAsync(default), Is.Null);
     }
 

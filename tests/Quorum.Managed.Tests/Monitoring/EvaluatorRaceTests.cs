@@ -80,9 +80,8 @@ public sealed class EvaluatorRaceTests : EvaluatorFixture
     public void Pause_that_overruns_MaxStaleness_is_a_gap(int overrun, QuorumState state)
     {
         using MonitorIdentity identity = MonitorIdentity.Take("overrun");
-        QuorumMonitorOptions options = Options with { Identity = identity };
-        using MonitorCore core = new(options, Time, static _ => { });
-        IReconnectingClient<IMonitorConnection> loop = new MonitorLoop(core, options, new FakeDaemon().ConnectAsync);
+        using MonitorCore core = new(Options, identity, Time, static _ => { });
+        IReconnectingClient<IMonitorConnection> loop = new MonitorLoop(core, Options, new FakeDaemon().ConnectAsync);
         loop.Paused(TimeSpan.FromMilliseconds(overrun));
         core.Connected(Time.Now(), null);
         core.Notified(new QuorumChanged(true, A, All), Time.Now());

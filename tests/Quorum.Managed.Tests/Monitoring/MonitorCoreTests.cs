@@ -147,7 +147,7 @@ public sealed class MonitorCoreTests
     private MonitorCore Quorate(Action<QuorumSnapshot> changed, TimeProvider? time = null)
     {
         time ??= _time;
-        MonitorCore core = new(new() { Assurance = QuorumAssurance.None, Identity = _identity }, time, changed);
+        MonitorCore core = new(new() { Assurance = QuorumAssurance.None }, _identity, time, changed);
         core.Started();
         core.Connected(time.Now(), null);
         core.Notified(new QuorumChanged(true, Ring, LeaseScene.All), time.Now());

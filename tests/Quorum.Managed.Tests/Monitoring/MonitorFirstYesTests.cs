@@ -59,10 +59,10 @@ public sealed class MonitorFirstYesTests : MonitorFixture
     public async Task The_monitor_keeps_nothing_of_the_context_of_its_starter()
     {
         _request.Value = "request";
-        await using QuorumMonitor monitor = new(Options, Time, async (options, time, token) =>
+        await using QuorumMonitor monitor = new(Options, Time, async (options, identity, time, token) =>
         {
             _seen = _request.Value ?? "nothing";
-            return await Daemon.ConnectAsync(options, time, token);
+            return await Daemon.ConnectAsync(options, identity, time, token);
         });
         monitor.Start();
         Daemon.Say(true, Ring, All);

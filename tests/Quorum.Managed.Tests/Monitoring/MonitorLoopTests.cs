@@ -8,10 +8,10 @@ public sealed class MonitorLoopTests : MonitorFixture
     public async Task Yes_of_a_daemon_that_stalled_while_the_monitor_connected_is_in_doubt()
     {
         Daemon.Say(true, Ring, All);
-        await using QuorumMonitor monitor = new(Options, Time, (options, time, cancellationToken) =>
+        await using QuorumMonitor monitor = new(Options, Time, (options, identity, time, cancellationToken) =>
         {
             Time.Jump(TimeSpan.FromMinutes(1));
-            return Daemon.ConnectAsync(options, time, cancellationToken);
+            return Daemon.ConnectAsync(options, identity, time, cancellationToken);
         });
         monitor.Start();
 

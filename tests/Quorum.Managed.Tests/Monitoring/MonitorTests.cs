@@ -29,7 +29,7 @@ public sealed class MonitorTests : MonitorFixture
     [Test]
     public async Task Start_ends_NotStarted_before_the_first_attempt_has_ended()
     {
-        await using QuorumMonitor monitor = new(null, Time, static async (_, _, stop) =>
+        await using QuorumMonitor monitor = new(null, Time, static async (_, _, _, stop) =>
             await new TaskCompletionSource<IMonitorConnection>().Task.WaitAsync(stop));
         monitor.Start();
         Assert.That(monitor.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.Disconnected));

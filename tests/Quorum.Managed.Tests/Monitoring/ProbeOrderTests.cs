@@ -165,9 +165,9 @@ public sealed class ProbeOrderTests
     {
         (_time, _identity) = (new(), MonitorIdentity.Take("probe"));
         _daemon = new() { Quorate = true, Timing = LeaseScene.TimingOf(3000, 3600, 700), Token = new(1, 1, 1, 1) };
-        QuorumMonitorOptions options = new() { Assurance = assurance, Identity = _identity };
-        _core = new(options, _time, static _ => { });
-        _connection = await _daemon.ConnectAsync(options, _time, default);
+        QuorumMonitorOptions options = new() { Assurance = assurance };
+        _core = new(options, _identity, _time, static _ => { });
+        _connection = await _daemon.ConnectAsync(options, _identity, _time, default);
         _probe = new(_core, _connection);
         _core.Connected(_time.Now(), null);
         _core.Notified(new NodeListChanged(Ring, LeaseScene.All, NodeList.Empty, NodeList.Empty), _time.Now());

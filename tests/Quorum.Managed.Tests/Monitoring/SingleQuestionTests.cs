@@ -118,12 +118,12 @@ public sealed class SingleQuestionTests
     {
         FakeDaemon daemon = new() { Type = QuorumType.Free, Quorate = true };
         using MonitorIdentity identity = MonitorIdentity.Take("quorum");
-        QuorumMonitorOptions options = new() { Identity = identity, Assurance = QuorumAssurance.None };
+        QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.None };
         SuspendableTimeProvider time = new();
         TimeSpan interval = TimeSpan.FromMilliseconds(10);
-        using MonitorCore core = new(options with { ProbeInterval = interval }, time, static _ => { });
+        using MonitorCore core = new(options with { ProbeInterval = interval }, identity, time, static _ => { });
         Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
-            .AskAsync(await daemon.ConnectAsync(options, core.Time, default), CancellationToken.None);
+            .AskAsync(await daemon.ConnectAsync(options, identity, core.Time, default), CancellationToken.None);
         time.Advance(interval);
         await Wait.UntilAsync(() => core.Facts.Answer is not null, "the answer");
         daemon.Say(true, Ring, All);
@@ -157,11 +157,11 @@ public sealed class SingleQuestionTests
     {
         SuspendableTimeProvider time = new();
         using MonitorIdentity identity = MonitorIdentity.Take("test");
-        QuorumMonitorOptions options = new() { AsksOnce = true, Identity = identity, MaxStaleness = Wait.Bound };
-        using MonitorCore core = new(options, time, static _ => { });
+        QuorumMonitorOptions options = new() { AsksOnce = true, MaxStaleness = Wait.Bound };
+        using MonitorCore core = new(options, identity, time, static _ => { });
         Moment start = time.Now();
         Task<SingleAnswer> asking = new SingleQuestion(core, TimeForProof)
-            .AskAsync(await daemon.ConnectAsync(options, time, default), CancellationToken.None);
+            .AskAsync(await daemon.ConnectAsync(options, identity, time, default), CancellationToken.None);
         await Wait.UntilAsync(
             () =>
             {
@@ -179,18 +179,17 @@ public sealed class SingleQuestionTests
         QuorumMonitorOptions options = new()
         {
             AsksOnce = true,
-            Identity = identity,
             MaxStaleness = Wait.Bound,
             Assurance = QuorumAssurance.None,
         };
-        IMonitorConnection connection = await daemon.ConnectAsync(options, TimeProvider.System, CancellationToken.None);
+        IMonitorConnection connection = await daemon.ConnectAsync(options, identity, TimeProvider.System, default);
         if (waiting is not null)
         {
             daemon.Tell(waiting);
         }
 
         HeldUpClock clock = new();
-        using MonitorCore core = new(options, clock, static _ => { });
+        using MonitorCore core = new(options, identity, clock, static _ => { });
         clock.HoldUpAt(reading, () => meanwhile(core));
         Task<SingleAnswer> asking = new SingleQuestion(core, Wait.Bound).AskAsync(connection, CancellationToken.None);
         clock.HoldUp();

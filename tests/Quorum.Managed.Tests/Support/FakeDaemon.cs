@@ -85,7 +85,7 @@ internal sealed class FakeDaemon
     public int Answers { get; private set; }
 
     public async ValueTask<IMonitorConnection> ConnectAsync(
-        QuorumMonitorOptions options, TimeProvider time, CancellationToken cancellationToken)
+        QuorumMonitorOptions options, MonitorIdentity identity, TimeProvider time, CancellationToken cancellationToken)
     {
         await Task.Yield();
         lock (_lock)
