@@ -79,9 +79,9 @@ public sealed class LeaderReportTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         string name = "test-" + Guid.NewGuid().ToString("N");
         LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
-        options = options with { Connector = new ElectionConnector(options.Connection, time) };
-        await using ElectionMember member =
-            await ElectionMember.JoinAsync(name, options, time, null, new(default), static _ => { }, default);
+        ElectionConnector connector = new(options.Connection, time);
+        await using ElectionMember member = await ElectionMember.JoinAsync(
+            name, options, connector, time, null, new(default), static _ => { }, default);
         File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
         Exception? error = new IOException("cmap has refused this process.");
 

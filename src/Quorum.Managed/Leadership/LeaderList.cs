@@ -54,13 +54,10 @@ internal static class LeaderList
     private static async Task<LeaderInfo?> LeaderOfAsync(
         string name, CorosyncConnectionOptions connection, CancellationToken cancellationToken)
     {
-        LeaderElectionOptions options = new()
-        {
-            Connection = connection,
-            Connector = new ElectionConnector(connection, TimeProvider.System),
-        };
+        LeaderElectionOptions options = new() { Connection = connection };
+        ElectionConnector connector = new(connection, TimeProvider.System);
         TaskCompletionSource reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        LeaderBoard board = new(name, options, TimeProvider.System, leader =>
+        LeaderBoard board = new(name, options, connector, TimeProvider.System, leader =>
         {
             if (leader is not null)
             {

@@ -6,21 +6,22 @@ namespace Quorum.Managed;
 // Who chooses the leader, by the options.
 internal static class LeaderSources
 {
-    public static ILeaderSource Create(string name, LeaderElectionOptions options, TimeProvider time)
+    public static ILeaderSource Create(
+        string name, LeaderElectionOptions options, ElectionConnector connector, TimeProvider time)
     {
         switch (options.Source)
         {
             case LeaderSource.Pacemaker:
-                return new PacemakerSource(name, options, time);
+                return new PacemakerSource(name, options, connector, time);
             case LeaderSource.Election:
             case LeaderSource.Automatic when options.LeaseDuration is not null:
-                return new ElectionSource(name, options, time);
+                return new ElectionSource(name, options, connector, time);
             default:
-                PacemakerPresence presence = new(name, options, time);
+                PacemakerPresence presence = new(name, options, connector, time);
                 return new AutomaticSource(
                     name,
-                    new PacemakerSource(name, options, time),
-                    new ElectionSource(name, options, time, presence),
+                    new PacemakerSource(name, options, connector, time),
+                    new ElectionSource(name, options, connector, time, presence),
                     presence,
                     time);
         }

@@ -20,7 +20,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         _reports = [];
         _clock = new(Time);
         _member = await ElectionMember.JoinAsync(
-            Name, OptionsAt(1), _clock, null, new(default), _reports.Enqueue, default);
+            Name, OptionsAt(1), ConnectorAt(1), _clock, null, new(default), _reports.Enqueue, default);
     }
 
     [TearDown]
@@ -197,9 +197,10 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await using SimulatorGroup nodes = SimulatorGroup.Start(
             new SimulatedCluster(3), new() { TokenTimeout = isLeaseTooShort ? Second / 10 : Second });
         PatientOptions connection = PatientOptions.At(nodes[1].Endpoint);
-        LeaderElectionOptions options = new() { Connection = connection, Connector = new(connection, Time) };
+        LeaderElectionOptions options = new() { Connection = connection };
+        ElectionConnector connector = new(connection, Time);
         await using ElectionMember member =
-            await ElectionMember.JoinAsync(Name, options, Time, null, new(default), _ => { }, default);
+            await ElectionMember.JoinAsync(Name, options, connector, Time, null, new(default), _ => { }, default);
 
         Task<ElectionTerm?> leading = member.LeadAsync(new(0, 5 * Second, _reports.Enqueue), CancellationToken.None);
         Assert.That(

@@ -123,7 +123,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
         TaskCompletionSource<Exception?> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CpgConnection group = await CpgConnection.ConnectAsync(At(1));
         IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
-        Task joining = OptionsAt(1).Connector!.JoinAsync(group, Name, reported.SetResult, CancellationToken.None);
+        Task joining = ConnectorAt(1).JoinAsync(group, Name, reported.SetResult, CancellationToken.None);
         Time.Advance(((CorosyncConnectionOptions)At(1)).RequestTimeout);
         Assert.That((await Wait.ForAsync(reported.Task))?.Message, Does.Contain($"into the group {Name} yet"));
 
@@ -135,7 +135,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
     public async Task Join_that_is_refused_fails_after_a_pause()
     {
         Refuses = static (_, id) => id == CpgJoinRequest.ResponseId ? CorosyncError.Access : null;
-        Task<CpgConnection> joining = OptionsAt(1).Connector!.JoinAsync(Name, static _ => { }, CancellationToken.None);
+        Task<CpgConnection> joining = ConnectorAt(1).JoinAsync(Name, static _ => { }, CancellationToken.None);
         await TimerAsync(0.25);
         Assert.CatchAsync<QuorumException>(() => PassUntilAsync(joining, "the error"));
     }

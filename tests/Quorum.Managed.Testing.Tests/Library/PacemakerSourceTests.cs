@@ -43,7 +43,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         using CancellationTokenSource stop = new();
         ConcurrentQueue<Exception?> reports = [];
-        PacemakerSource source = new(Name, OptionsAt(1), Time);
+        PacemakerSource source = CreateSource();
         Task leading = source.LeadAsync(new(0, null, reports.Enqueue), stop.Token);
         await TimerAsync(5);
         Assert.That(reports, Has.Count.EqualTo(2).And.All.InstanceOf<InvalidOperationException>());
@@ -59,7 +59,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await using CpgConnection groups = await CpgConnection.ConnectAsync(At(1));
         Refuses = (_, id) => id == CpgMembershipRequest.ResponseId && ++looks == 1 ? CorosyncError.Access : null;
 
-        PacemakerPresence presence = new(Name, OptionsAt(1), Time);
+        PacemakerPresence presence = new(Name, OptionsAt(1), ConnectorAt(1), Time);
         Task watching = presence.WatchAsync(groups, CancellationToken.None);
         await PassUntilAsync(() => watching.IsCompleted, "the end of the watch");
         await watching;
@@ -108,7 +108,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
         Nodes[1].SetKey(Key, Chosen);
         ConcurrentQueue<(bool HasSeenIt, Moment At)> looks = [];
-        Task<ILeaderTerm> leading = new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(
+        Task<ILeaderTerm> leading = CreateSource().LeadAsync(
             new(0, null, problem => looks.Enqueue((problem?.Message.Contains("elects") == true, Time.Now()))), default);
         await PassUntilAsync(() => looks.Count(static look => look.HasSeenIt) > 1, "the reason");
         await candidate.LeaveAsync();
@@ -193,7 +193,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         };
         Nodes[1].SetKey(Key, Chosen);
         Task<ILeaderTerm> leading =
-            new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(new(0, null, static _ => { }), default);
+            CreateSource().LeadAsync(new(0, null, static _ => { }), default);
         await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
         await (await leading).EndAsync(staysCandidate: false);
         Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest + ElectionRule.Margin));
@@ -240,7 +240,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         Nodes[1].SetKey(Key, Chosen);
         ConcurrentQueue<Exception?> reports = [];
         Task leading =
-            new PacemakerSource(Name, OptionsAt(1), Time).LeadAsync(new(0, null, reports.Enqueue), stop.Token);
+            CreateSource().LeadAsync(new(0, null, reports.Enqueue), stop.Token);
         await PassShortWaitsUntilAsync(() => reports.Count > 1, "the end of an attempt");
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
@@ -249,7 +249,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     private async Task<ILeaderTerm> LeadPromptlyAsync()
     {
         Nodes[1].SetKey(Key, Chosen);
-        PacemakerSource source = new(Name, OptionsAt(1), Time);
+        PacemakerSource source = CreateSource();
         Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None);
         await PassShortWaitsUntilAsync(() => leading.IsCompleted, "the term");
         return await leading;
@@ -267,7 +267,9 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     private Task<ILeaderTerm> LeadAsync()
     {
         Nodes[1].SetKey(Key, Chosen);
-        PacemakerSource source = new(Name, OptionsAt(1), Time);
+        PacemakerSource source = CreateSource();
         return PassUntilAsync(source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None), "the term");
     }
+
+    private PacemakerSource CreateSource() => new(Name, OptionsAt(1), ConnectorAt(1), Time);
 }

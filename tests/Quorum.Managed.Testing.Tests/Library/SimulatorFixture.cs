@@ -43,8 +43,9 @@ public abstract class SimulatorFixture : IOutgoingMessages
 
     private protected PatientOptions At(uint node) => PatientOptions.At(Nodes[node].Endpoint);
 
-    private protected LeaderElectionOptions OptionsAt(uint node) =>
-        new() { Connection = At(node), Connector = new ElectionConnector(At(node), Time) };
+    private protected LeaderElectionOptions OptionsAt(uint node) => new() { Connection = At(node) };
+
+    private protected ElectionConnector ConnectorAt(uint node) => new(At(node), Time);
 
     private protected async Task<CpgConnection> JoinAsync(uint node, string group)
     {

@@ -68,7 +68,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
     {
         (_error, _wait) = (null, null);
         Candidacy candidacy = new(0, null, error => _error = error) { Waits = wait => _wait = wait };
-        return LeaderSources.Create(Name, OptionsAt(1), Time).LeadAsync(candidacy, default);
+        return LeaderSources.Create(Name, OptionsAt(1), ConnectorAt(1), Time).LeadAsync(candidacy, default);
     }
 
     private Task SaysAsync(string text) =>

@@ -101,13 +101,14 @@ internal sealed class ElectionMember : IAsyncDisposable
     public static async Task<ElectionMember> JoinAsync(
         string name,
         LeaderElectionOptions options,
+        ElectionConnector connector,
         TimeProvider time,
         PacemakerPresence? pacemaker,
         LeaseDurations durations,
         Action<Exception?> report,
         CancellationToken cancellationToken)
     {
-        CpgConnection group = await options.Connector!.ConnectGroupsAsync(cancellationToken).ConfigureAwait(false);
+        CpgConnection group = await connector.ConnectGroupsAsync(cancellationToken).ConfigureAwait(false);
 
         // Not before corosync has admitted this process, because the lease's monitor makes attempts of its own. And not
         // after the join, which waits while corosync forms a ring: the monitor learns then what it need not wait for
@@ -115,7 +116,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         ElectionLease lease = new(options.Connection, time);
         try
         {
-            await options.Connector.JoinAsync(group, ElectionGroups.Candidates(name), report, cancellationToken)
+            await connector.JoinAsync(group, ElectionGroups.Candidates(name), report, cancellationToken)
                 .ConfigureAwait(false);
             return new ElectionMember(
                 name,

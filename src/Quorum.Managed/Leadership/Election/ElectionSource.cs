@@ -3,7 +3,11 @@ namespace Quorum.Managed;
 // LeaderSource.Election: the processes elect one of them, over a group of corosync.
 // pacemaker: for LeaderSource.Automatic, which stops electing when Pacemaker appears. Null otherwise.
 internal sealed class ElectionSource(
-    string name, LeaderElectionOptions options, TimeProvider time, PacemakerPresence? pacemaker = null) : ILeaderSource
+    string name,
+    LeaderElectionOptions options,
+    ElectionConnector connector,
+    TimeProvider time,
+    PacemakerPresence? pacemaker = null) : ILeaderSource
 {
     private readonly LeaseDurations _durations = new(options.LeaseDuration ?? TimeSpan.Zero);
     private ElectionMember? _member;
@@ -13,7 +17,7 @@ internal sealed class ElectionSource(
     {
         try
         {
-            return await options.Connector!
+            return await connector
                 .RetryAsync(stop => JoinAndLeadAsync(candidacy, stop), candidacy.Report, cancellationToken)
                 .ConfigureAwait(false);
         }
@@ -41,7 +45,8 @@ internal sealed class ElectionSource(
                 }
 
                 _member = await ElectionMember
-                    .JoinAsync(name, options, time, pacemaker, _durations, candidacy.Report, cancellationToken)
+                    .JoinAsync(
+                        name, options, connector, time, pacemaker, _durations, candidacy.Report, cancellationToken)
                     .ConfigureAwait(false);
                 candidacy.Report(null);
                 ReportMemory(_member.MemoryProblem);

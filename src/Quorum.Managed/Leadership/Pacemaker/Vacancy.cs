@@ -1,7 +1,8 @@
 namespace Quorum.Managed;
 
 // Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
-internal sealed class Vacancy(string name, LeaderElectionOptions options, Candidacy candidacy)
+internal sealed class Vacancy(
+    string name, LeaderElectionOptions options, ElectionConnector connector, Candidacy candidacy)
 {
     private bool _hasPacemakerRun;
     private bool _wasVacant;
@@ -27,7 +28,7 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, Candid
 
     public async Task LookAndReportAsync(CancellationToken cancellationToken)
     {
-        CpgConnection groups = await options.Connector!
+        CpgConnection groups = await connector
             .ConnectAsync(stop => PacemakerPresence.ConnectToAskAsync(options.Connection, stop), cancellationToken)
             .ConfigureAwait(false);
         await using (groups.ConfigureAwait(false))
