@@ -40,7 +40,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // Clocks run at different rates.
     public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     // A claim and the messages that confirm it take some rounds of the token. They may do so while this process still
