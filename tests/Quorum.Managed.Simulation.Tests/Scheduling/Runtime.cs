@@ -21,8 +21,7 @@ internal static class Runtime
         .. typeof(Runtime).Assembly.GetTypes()
             .Where(static type => type.Namespace == typeof(QuorumMonitor).Namespace && !type.IsGenericType)
             .SelectMany(static type => type.GetFields(BindingFlags.NonPublic | BindingFlags.Static))
-            .Where(static field => field.FieldType.IsAssignableTo(typeof(IDictionary)))
-            .Select(static field => field.GetValue(null)).OfType<IDictionary>()
+            .SelectMany(static field => TablesIn(field, null))
             .Where(static table => table.Count == 0),
     ];
 
@@ -39,9 +38,7 @@ internal static class Runtime
     public static bool Lists(object? key) => key is not null && Array.Exists(Tables, table => table.Contains(key));
 
     // Whether all tables that these objects of the library own are empty.
-    public static bool AreEmpty(params object[] owners) => owners
-        .SelectMany(static owner => owner.GetType().GetFields(Private).Select(field => field.GetValue(owner)))
-        .OfType<IDictionary>().All(static table => table.Count == 0);
+    public static bool AreEmpty(params object[] owners) => owners.SelectMany(TablesOf).All(static table => table.Count == 0);
 
     public static object? TakeFromPool() => Pool.TryDequeue(out object? work) ? work : null;
 
@@ -84,6 +81,14 @@ internal static class Runtime
         object queue = typeof(ThreadPool).GetField("s_workQueue", Private)!.GetValue(null)!;
         return (ConcurrentQueue<object>)queue.GetType().GetField("workItems", Private)!.GetValue(queue)!;
     }
+
+    private static IEnumerable<IDictionary> TablesOf(object owner) =>
+        owner.GetType().GetFields(Private).SelectMany(field => TablesIn(field, owner));
+
+    private static IEnumerable<IDictionary> TablesIn(FieldInfo field, object? owner) =>
+        field.FieldType.Name == typeof(SharedObjects<,>).Name ? TablesOf(field.GetValue(owner)!)
+        : field.FieldType.IsAssignableTo(typeof(IDictionary)) && field.GetValue(owner) is IDictionary table ? [table]
+        : [];
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     private static extern void ExecuteFromThreadPool(Task task, System.Threading.Thread? thread);
