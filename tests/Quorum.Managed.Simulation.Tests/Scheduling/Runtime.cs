@@ -38,7 +38,8 @@ internal static class Runtime
     public static bool Lists(object? key) => key is not null && Array.Exists(Tables, table => table.Contains(key));
 
     // Whether all tables that these objects of the library own are empty.
-    public static bool AreEmpty(params object[] owners) => owners.SelectMany(TablesOf).All(static table => table.Count == 0);
+    public static bool AreEmpty(params object[] owners) =>
+        owners.SelectMany(TablesOf).All(static table => table.Count == 0);
 
     public static object? TakeFromPool() => Pool.TryDequeue(out object? work) ? work : null;
 
