@@ -7,11 +7,13 @@ namespace Quorum.Managed.Cli;
 // Shows every notification. Connects again when the daemon goes away or no longer answers.
 internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent> show)
 {
-    private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     // Votes and names come on other threads than the notifications.
     private readonly Lock _showing = new();
     private ExceptionDispatchInfo? _unwritten;
+    private TimeSpan _pause = FirstPause;
 
     // Ends only by an exception: it was cancelled, nothing can be shown, or the first attempt to connect failed. Then
     // the daemon is not there, or the options are wrong.
@@ -42,7 +44,8 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
     {
         while (true)
         {
-            await Task.Delay(_backoff.Next(), cancellationToken);
+            await Task.Delay(_pause, cancellationToken);
+            _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
             try
             {
                 return await QuorumConnection.ConnectAsync(options, cancellationToken);
@@ -95,7 +98,7 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
         await foreach (QuorumNotification notification in connection.ReadNotificationsAsync(cancellationToken))
         {
             Show(new WatchEvent.Notified(DateTimeOffset.UtcNow, notification));
-            _backoff.Reset();
+            _pause = FirstPause;
         }
     }
 
