@@ -98,6 +98,7 @@ internal sealed class ConnectionArguments
         OptionNames.MaxMessageSize = "--max-message-size";
         OptionNames.AssumeModelV1 = "--assume-model-v1";
         OptionNames.LeaseMargin = "--lease-margin";
+        OptionNames.LeaseDuration = "--lease-duration";
         OptionNames.UseModelV0 = "use --model v0";
         OptionNames.UseConfiguration = "leave out --stats";
         OptionNames.AllowUnsafeListing = "use --allow-unsafe-listing";

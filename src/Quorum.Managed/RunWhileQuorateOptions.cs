@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 
 namespace Quorum.Managed;
@@ -74,10 +73,15 @@ public sealed record RunWhileQuorateOptions
     private bool PrintMembers(StringBuilder builder)
     {
         string limit = Strict && _grace.Given is null ? "at most " : "";
-        _ = builder.Append(
-            CultureInfo.InvariantCulture,
-            $"Grace = {limit}{Grace}, SettleTime = {SettleTime}, Restart = {Restart}, Strict = {Strict}");
+        _ = builder.AppendJoin(
+            ", ",
+            Member(nameof(Grace), limit + Grace),
+            Member(nameof(SettleTime), SettleTime),
+            Member(nameof(Restart), Restart),
+            Member(nameof(Strict), Strict));
         return true;
+
+        static string Member(string name, object value) => $"{name} = {value}";
     }
 
     private static void Check(TimeSpan value, string name)

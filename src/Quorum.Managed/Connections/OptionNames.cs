@@ -26,6 +26,8 @@ internal static class OptionNames
 
     public static string LeaseMargin { get; set; } = nameof(QuorumMonitorOptions.LeaseMargin);
 
+    public static string LeaseDuration { get; set; } = nameof(LeaderElectionOptions.LeaseDuration);
+
     public static string UseModelV0 { get; set; } = "use QuorumModel.V0";
 
     public static string UseConfiguration { get; set; } = "use CmapMap.Configuration";

@@ -50,7 +50,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         LoseMessages();
         await TickUntilAsync(() => term.IsLost);
         term.Leave();
-        Assert.That(term.Term.EndReason, Does.Contain("not renewed in time").And.Contain("--lease-duration"));
+        Assert.That(term.Term.EndReason, Does.Contain("not renewed in time").And.Contain("LeaseDuration"));
     }
 
     [Test]
@@ -62,7 +62,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         Time.Jump(TimeSpan.FromMinutes(1));
         _ = term.RenewEnd();
         term.Leave();
-        Assert.That(term.Term.EndReason, Does.Contain("suspended").And.Not.Contain("--lease-duration"));
+        Assert.That(term.Term.EndReason, Does.Contain("suspended").And.Not.Contain("LeaseDuration"));
     }
 
     [Test]

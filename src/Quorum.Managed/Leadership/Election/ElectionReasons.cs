@@ -19,7 +19,7 @@ internal static class ElectionReasons
         "this process could not renew its lease, because it was suspended, had no processor, or its thread pool was "
         + "starved";
 
-    private const string Option = "LeaseDuration (--lease-duration)";
+    private static string Option => OptionNames.LeaseDuration;
 
     public static string NotRenewed(LeaseDurations durations) =>
         "the lease was not renewed in time, because messages did not get through the cluster. "
