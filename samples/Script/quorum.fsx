@@ -1,6 +1,6 @@
 // A script for an operator or a scheduled job: dotnet fsi quorum.fsx [ENDPOINT]. Ends with 0 when this node is quorate,
 // with 1 when it is not, and with 2 when that is not known.
-#r "nuget: Quorum.Managed, 0.6.0"
+#r "nuget: Quorum.Managed, 0.7.0"
 
 open System
 open Quorum.Managed
