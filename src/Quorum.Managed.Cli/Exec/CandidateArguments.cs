@@ -18,8 +18,9 @@ internal sealed class CandidateArguments
         "--lease-duration",
         "With --leader: elect the leader, and let it keep the lead for this long while it hears nothing from the "
         + "cluster. With 15s on three nodes, CMD keeps running when another node dies. In return, the next leader "
-        + "starts later when the leader's node dies. Give all nodes the same, and lower or remove it only while all "
-        + "nodes are members. Default: corosync's consensus timeout; a shorter value changes nothing.",
+        + "starts later when the leader's node dies. Give all nodes the same: two can lead if their durations differ. "
+        + "Set or change it only while all nodes are members. "
+        + "Default: corosync's consensus timeout; a shorter value changes nothing.",
         TimeSpan.Zero,
         LeaderElectionOptions.MaxLeaseDuration);
 
