@@ -10,7 +10,11 @@ internal static class ParsedOption
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
     public static Option<T> Create<T>(string name, string helpName, string description, Func<string, T> parse) =>
-        OfWords(name, helpName, description, words => parse(words[0]));
+        OfWords(name, helpName, description, words => Array.ConvertAll(words, parse.Invoke)[^1]);
+
+    // Lets an option with one value be given several times. Despite its name, the property does only that then.
+    public static void LetLastValueCount(this Option option) =>
+        option.AllowMultipleArgumentsPerToken = option.Arity.Equals(ArgumentArity.ExactlyOne);
 
     // May be given several times. Null if it is not given. isList: each value may be several words.
     public static Option<T[]?> CreateMany<T>(

@@ -80,7 +80,7 @@ internal static class QuorumCommand
 
     public static string Unwritten(Exception error) => "the output could not be written: " + error.Message;
 
-    // What the help and the man page of a command say at their end. exec has its own.
+    // What the help and the man page of a command say at their end.
     public static string? ExitCodesOf(string command) => command switch
     {
         "status" or "check" or "wait" => "Exit codes: 0 quorate, 1 not quorate, 2 unknown, 64 wrong usage.",
@@ -89,6 +89,10 @@ internal static class QuorumCommand
         "links" => "Exit codes: 0 all are up, 1 one is down, 2 not known, 64 wrong usage.",
         "leaders" => "Exit codes: 0 shown, 1 nobody leads, 2 not known, 64 wrong usage.",
         "map" => "Exit codes: 0 shown, 1 no such key, 2 not known, 64 wrong usage.",
+        "exec" => "Exit code: that of CMD (128 + n after signal n); 1 if quorum was lost (--lost-exit-code); 125 if a "
+            + "process of CMD could not be ended; 126 or 127 if CMD cannot be run; with --timeout, 1 or 2 if this node "
+            + "did not become quorate in time; 128 + n if signal n ended exec before CMD ran; 2 if exec's guard failed "
+            + "before CMD ran; 64 usage; 134 if exec had no memory or no processes left.",
         "simulate" or "demo" => "Exit codes: 0 done, 2 cannot listen, 64 wrong usage.",
         _ => null,
     };

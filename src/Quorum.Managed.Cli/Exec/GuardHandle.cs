@@ -8,6 +8,7 @@ internal sealed unsafe class GuardHandle
 
     // A guard that runs answers within milliseconds.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongestAnswerTime = 3 * AnswerTimeout;
     private static readonly TimeSpan PrepareTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CloseTime = TimeSpan.FromSeconds(2);
 
@@ -24,6 +25,8 @@ internal sealed unsafe class GuardHandle
     private Channel _channel;
     private RunTime _time;
     private bool _isEnding;
+    private bool _hasFirstEnded;
+    private bool _hasReportedKill;
 
     // Whether the guard has reported that it ends the command, or that it has.
     private bool _hasAnswered;
@@ -63,7 +66,7 @@ internal sealed unsafe class GuardHandle
     public void Start(RunTime time, ulong token)
     {
         IsReady = false;
-        _isEnding = false;
+        _isEnding = _hasFirstEnded = _hasReportedKill = false;
         _time = time;
         Send(GuardMessage.Start(time, token));
     }
@@ -92,7 +95,7 @@ internal sealed unsafe class GuardHandle
     // A signal has asked for the end.
     public void Stop(SignalNumber signal, Reach reach)
     {
-        BeginEnding(_stopGrace, hasAnswered: false);
+        BeginEnding(_stopGrace, KillCause.StopGrace, hasAnswered: false);
         Send(GuardMessage.Stop(signal, reach));
     }
 
@@ -101,15 +104,16 @@ internal sealed unsafe class GuardHandle
     {
         if (!_isEnding)
         {
-            BeginEnding(_grace, hasAnswered: false);
+            BeginEnding(_grace, KillCause.Grace, hasAnswered: false);
         }
 
-        _schedule.Shorten(Libc.Now + _grace);
+        _schedule.Shorten(Libc.Now + _grace, KillCause.Grace);
         Send(GuardMessage.Lose());
     }
 
     // The guard has begun to stop the command by itself.
-    public void OnEnding() => BeginEnding(_grace > _stopGrace ? _grace : _stopGrace, hasAnswered: true);
+    public void OnEnding() =>
+        BeginEnding(_grace > _stopGrace ? _grace : _stopGrace, KillCause.StopGrace, hasAnswered: true);
 
     // Returns when every process of the command is stopped, or the guard does not answer.
     public void Suspend()
@@ -152,7 +156,12 @@ internal sealed unsafe class GuardHandle
             Command = received.Pid;
             IsReady = true;
         }
+        else if (received.Word == GuardWord.Killed)
+        {
+            ReportKill(received.KillReport.Text);
+        }
 
+        _hasFirstEnded |= received.Word == GuardWord.Ended;
         _hasAnswered |= received.Word is GuardWord.Ending or GuardWord.Gone;
         return received;
     }
@@ -161,6 +170,12 @@ internal sealed unsafe class GuardHandle
     // what is left when the command has ended that way, or cannot be ended.
     public Leftover? TakeOver(Moment now)
     {
+        if (!_isEnding)
+        {
+            // The guard was killed while the command ran.
+            BeginEnding(TimeSpan.Zero, KillCause.Grace, hasAnswered: false);
+        }
+
         TimeSpan waited = now - _schedule.AskedAt;
         if (waited > AnswerTimeout)
         {
@@ -170,20 +185,25 @@ internal sealed unsafe class GuardHandle
         // The guard itself gives up after KillTime. One that has not answered gets less time if others may act soon.
         bool isLate = _hasAnswered
             ? now > _schedule.KillAt + (2 * KillSchedule.KillTime)
-            : waited > (now > _time.DeadAt ? StopPlan.KillTime : 3 * AnswerTimeout);
-        if (isLate && !IsGone)
+            : waited > (now > _time.DeadAt ? StopPlan.KillTime : LongestAnswerTime);
+        if (!IsGone && !isLate)
         {
-            IsGone = true;
-            _notify("the guard process does not answer, so exec kills it and the command. This machine may be "
-                + "overloaded");
-        }
-
-        if (!IsGone)
-        {
+            KillIfOverdue(now);
             return null;
         }
 
         Leftover? left = _schedule.Kill(now, Command);
+        if (IsGone)
+        {
+            ReportKill("the guard process was ended, killing the command with SIGKILL at once");
+        }
+        else
+        {
+            _notify($"the guard process does not answer, so exec kills it{(_hasReportedKill ? "" : " and the command")} "
+                + $"with SIGKILL, {KillReport.Rounded(waited)} after the stop began. This machine may be overloaded");
+            IsGone = _hasReportedKill = true;
+        }
+
         int status = 0;
         int pid;
         do
@@ -261,18 +281,43 @@ internal sealed unsafe class GuardHandle
     {
         // The number of the last command's group may belong to another process by now.
         Command = 0;
-        BeginEnding(TimeSpan.Zero, hasAnswered: false);
+        _hasReportedKill = true;
+        BeginEnding(TimeSpan.Zero, KillCause.Grace, hasAnswered: false);
         Dismiss();
     }
 
     // Whether the guard has failed to prepare a process in time. That normally takes milliseconds.
     public bool IsSilent(Moment now) => !IsReady && now - _preparedAt > PrepareTime;
 
-    private void BeginEnding(TimeSpan grace, bool hasAnswered)
+    // The guard can hang at any moment, even after it has sent SIGTERM. exec spares it here, because a healthy guard
+    // may be waiting for a large process to die. The guard's grace begins later than exec's, by the time of its answer.
+    private void KillIfOverdue(Moment now)
+    {
+        if (now >= _time.DeadAt || now > _schedule.KillAt + LongestAnswerTime)
+        {
+            _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, spared: _pid);
+            if (_tree.HasFound)
+            {
+                ReportKill(_schedule.ReportAt(now, _time.DeadAt, _hasFirstEnded).Text);
+            }
+        }
+    }
+
+    // Once for each run of the command, although exec and the guard may both send SIGKILL, and many times.
+    private void ReportKill(string line)
+    {
+        if (!_hasReportedKill)
+        {
+            _hasReportedKill = true;
+            _notify(line);
+        }
+    }
+
+    private void BeginEnding(TimeSpan grace, KillCause cause, bool hasAnswered)
     {
         _isEnding = true;
         _hasAnswered = hasAnswered;
-        _schedule.Begin(Libc.Now, grace);
+        _schedule.Begin(Libc.Now, grace, cause);
     }
 
     // Somebody may have stopped the guard.

@@ -14,6 +14,9 @@ internal sealed unsafe class Notices
     // How long a command waits for a reader.
     private const int ReaderTimeoutMilliseconds = 200;
 
+    // How long the end of the process waits for a reader.
+    private const int FinishTimeoutMilliseconds = 1000;
+
     private readonly Queue<byte[]> _lines = new();
     private bool _writing;
     private long _added;
@@ -49,9 +52,9 @@ internal sealed unsafe class Notices
     }
 
     // Waits until everything is written, but not for long.
-    public void Finish(TimeSpan limit)
+    public void Finish()
     {
-        long end = Environment.TickCount64 + (long)limit.TotalMilliseconds;
+        long end = Environment.TickCount64 + FinishTimeoutMilliseconds;
         lock (_lines)
         {
             while ((_lines.Count > 0 || _writing) && end > Environment.TickCount64)

@@ -13,6 +13,8 @@ internal sealed class WaitingNotice(string awaited, Action<string> report)
     // In milliseconds.
     public static int Interval => 1000;
 
+    public bool HasReported => _reported is not null;
+
     // read gives null if nothing is awaited any more.
     public void ReportIfDue(Func<WaitingReason?> read)
     {

@@ -15,6 +15,17 @@ public sealed class ExecArgumentTests : ExecFixture
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((0, printed + "\n")), result.Error);
     }
 
+    // A unit's own options come first, and those of its user follow.
+    [TestCase("--timeout 1h --timeout-exit-code 7 --restart --timeout=1ms --restart --timeout-exit-code 9", 9)]
+    [TestCase("--timeout soon --timeout 1ms", 64)]
+    [TestCase("--timeout 1ms --leader one --leader other", 64)]
+    public async Task Last_value_of_an_option_counts_unless_it_names_an_election(string words, int exitCode)
+    {
+        LoseQuorum();
+        CommandResult result = await RunAsync(Words(words.Split(' '), "true"));
+        Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
+    }
+
     [Test]
     public async Task Arguments_and_environment_pass_byte_for_byte()
     {
@@ -58,5 +69,6 @@ public sealed class ExecArgumentTests : ExecFixture
         CommandResult result = await RunAsync(Program, "exec", "--help");
         Assert.That(result.ExitCode, Is.Zero);
         Assert.That(result.Output, Does.Contain("--lost-exit-code").And.Contain("125"));
+        Assert.That((await RunAsync(Program, "--help")).Output, Does.Not.Contain("125"), "the list of all commands");
     }
 }

@@ -24,6 +24,16 @@ public sealed class ExecOutputTests : ExecFixture
     }
 
     [Test]
+    public async Task Sigkill_does_not_wait_for_a_reader([Values(NodeProcess.Terminate, NodeProcess.Kill)] int signal)
+    {
+        await using NodeProcess exec = InShell(
+            $"{Fill} exec $QUORUM --grace 100ms -- sh -c \"$1\" 2>&9", "exec 2>/dev/null; " + Stubborn);
+        await StartedAsync(exec);
+        exec.Signal(signal);
+        await NothingLivesAsync();
+    }
+
+    [Test]
     public async Task Start_does_not_wait_for_a_reader_of_why_it_waited()
     {
         LoseQuorum();

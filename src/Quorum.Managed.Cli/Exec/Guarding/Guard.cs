@@ -19,6 +19,7 @@ internal sealed unsafe class Guard(
     // The command's first process.
     private bool _hasEnded;
     private bool _couldNotStart;
+    private bool _wasStarted;
 
     private bool _isSuspended;
 
@@ -64,6 +65,9 @@ internal sealed unsafe class Guard(
     // The processes that were left when exec was already gone.
     public Leftover Left { get; private set; }
 
+    // A SIGKILL that exec cannot report, because it is gone.
+    public KillReport? UnreportedKill { get; private set; }
+
     private bool IsKilling => _phase == Phase.Ending && schedule.IsKilling;
 
     public void Handle(GuardMessage message)
@@ -90,7 +94,7 @@ internal sealed unsafe class Guard(
                 SignalAll(SignalNumber.Continue, repeat: false);
                 break;
             case GuardWord.Stop:
-                End(message.Signal, message.Reach, EndCause.Asked, options.StopGrace);
+                End(message.Signal, message.Reach, EndCause.Asked);
                 break;
             case GuardWord.Again:
                 SignalCommand(message.Signal, Reach.Everyone);
@@ -99,7 +103,7 @@ internal sealed unsafe class Guard(
                 Lose(EndCause.Asked);
                 break;
             case GuardWord.Kill:
-                schedule.Shorten(default);
+                schedule.Shorten(default, KillCause.Interrupts);
                 break;
             case GuardWord.Signal when child.Pid > 1 && !_hasEnded && _phase != Phase.Idle:
                 _ = Libc.Kill(message.Reach == Reach.Job ? -child.Pid : child.Pid, message.Signal);
@@ -129,7 +133,7 @@ internal sealed unsafe class Guard(
                     break;
                 case Phase.Ending:
                     // Nobody is left who could shorten a grace that has begun.
-                    schedule.Shorten(default);
+                    schedule.Shorten(default, KillCause.ExecGone);
                     break;
                 default:
                     Lose(EndCause.Asked);
@@ -185,7 +189,7 @@ internal sealed unsafe class Guard(
         }
         else if (_hasEnded && _phase == Phase.Running)
         {
-            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind, options.StopGrace);
+            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind);
         }
         else if (_hasEnded && _phase == Phase.Ending && !IsKilling && _lastForAll == SignalNumber.None)
         {
@@ -207,11 +211,9 @@ internal sealed unsafe class Guard(
             Lose(EndCause.TimeIsOver);
         }
 
-        if (_phase == Phase.Ending && (IsKilling || now >= Due) && schedule.Kill(now, child.Pid) is { } left
-            && !(_execGone && _held >= 0))
+        if (_phase == Phase.Ending && (IsKilling || now >= Due))
         {
-            // While the guard holds exec's descriptor, other nodes wait for the last process, so it waits too.
-            Finish(left);
+            Kill(now);
         }
     }
 
@@ -219,6 +221,24 @@ internal sealed unsafe class Guard(
 
     // Of wait(2): the process has stopped, and not ended.
     private static bool IsStop(int status) => (status & 0xFF) == 0x7F;
+
+    private void Kill(Moment now)
+    {
+        bool isFirst = !IsKilling;
+        Leftover? left = schedule.Kill(now, child.Pid);
+        if (isFirst && _wasStarted)
+        {
+            // exec writes the line, because the output may block.
+            KillReport report = schedule.ReportAt(now, _time.DeadAt, _hasEnded);
+            UnreportedKill = exec.Send(GuardMessage.Killed(report)) ? null : report;
+        }
+
+        // While the guard holds exec's descriptor, other nodes wait for the last process, so it waits too.
+        if (left is not null && !(_execGone && _held >= 0))
+        {
+            Finish(left.Value);
+        }
+    }
 
     private void Prepare()
     {
@@ -233,7 +253,8 @@ internal sealed unsafe class Guard(
         _hasEnded = _couldNotStart = _isSuspended = _isLost = false;
         _lastForAll = SignalNumber.None;
         _phase = Phase.Running;
-        if (!(Libc.Now >= Due))
+        _wasStarted = !(Libc.Now >= Due);
+        if (_wasStarted)
         {
             child.Start(token);
         }
@@ -242,7 +263,7 @@ internal sealed unsafe class Guard(
             child.Abandon();
             _isLost = true;
             _phase = Phase.Ending;
-            schedule.Begin(Libc.Now, options.Grace);
+            schedule.Begin(Libc.Now, options.Grace, KillCause.Grace);
             _ = exec.Send(GuardMessage.Ending(EndCause.TimeIsOver));
         }
     }
@@ -259,18 +280,18 @@ internal sealed unsafe class Guard(
         Reach reach = options.LossToAll ? Reach.Everyone : Reach.FirstProcess;
         if (_phase == Phase.Running)
         {
-            End(SignalNumber.Terminate, reach, cause, options.Grace);
+            End(SignalNumber.Terminate, reach, cause);
             return;
         }
 
-        schedule.Shorten(Libc.Now + options.Grace);
+        schedule.Shorten(Libc.Now + options.Grace, KillCause.Grace);
         if (_lastForAll != SignalNumber.Terminate)
         {
             SignalCommand(SignalNumber.Terminate, reach);
         }
     }
 
-    private void End(SignalNumber signal, Reach reach, EndCause cause, TimeSpan grace)
+    private void End(SignalNumber signal, Reach reach, EndCause cause)
     {
         if (_phase != Phase.Running)
         {
@@ -280,7 +301,8 @@ internal sealed unsafe class Guard(
         _phase = Phase.Ending;
         _isSuspended = false;
         SignalCommand(signal, reach);
-        schedule.Begin(Libc.Now, grace);
+        schedule.Begin(
+            Libc.Now, _isLost ? options.Grace : options.StopGrace, _isLost ? KillCause.Grace : KillCause.StopGrace);
         _ = exec.Send(GuardMessage.Ending(cause));
     }
 

@@ -57,6 +57,10 @@ internal readonly struct GuardMessage
         ? new Leftover(_number, _detail, (int)_first)
         : throw Misread();
 
+    public KillReport KillReport => Word is GuardWord.Killed
+        ? new KillReport((KillCause)_number, new TimeSpan(_first), _detail != 0)
+        : throw Misread();
+
     // Fork the process that will become the command.
     public static GuardMessage Prepare() => new(GuardWord.Prepare);
 
@@ -112,6 +116,10 @@ internal readonly struct GuardMessage
     // The guard ends the command.
     public static GuardMessage Ending(EndCause cause) => new(GuardWord.Ending, (int)cause);
 
+    // The guard has sent SIGKILL.
+    public static GuardMessage Killed(KillReport report) =>
+        new(GuardWord.Killed, (int)report.Cause, report.HasFirstEnded ? 1 : 0, report.After.Ticks);
+
     // Nothing runs any more, or only what cannot be ended.
     public static GuardMessage Gone(Leftover left) => new(GuardWord.Gone, left.Count, left.ExamplePid, left.Errno);
 
@@ -146,6 +154,7 @@ internal enum GuardWord
     Suspended,
     Ending,
     Gone,
+    Killed,
 }
 
 // Whom a signal is for.

@@ -77,15 +77,22 @@ internal static unsafe class GuardProcess
         Guard guard = new(tree, exec, child, new KillSchedule(tree, group), options);
         guard.Handle(GuardMessage.Prepare());
         Loop(guard, child, exec);
-        if (guard.Left.Count > 0)
+        if (guard.Left.Count == 0)
         {
-            return ExitCodes.NotEnded;
+            // The control group can be removed when the last child is gone.
+            Libc.AwaitChildren(RemoveTime);
+            group?.Remove();
         }
 
-        // The control group can be removed when the last child is gone.
-        Libc.AwaitChildren(RemoveTime);
-        group?.Remove();
-        return 0;
+        // This comes last, because it needs memory and may wait for a reader.
+        if (guard.UnreportedKill is { } kill)
+        {
+            Notices notices = new();
+            notices.Add("exec has died, and its guard " + kill.Text);
+            notices.Finish();
+        }
+
+        return guard.Left.Count > 0 ? ExitCodes.NotEnded : 0;
     }
 
     // The environment that the guard has for the command.

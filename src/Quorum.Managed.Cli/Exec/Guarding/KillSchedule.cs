@@ -9,6 +9,7 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
     public static readonly TimeSpan KillTime = TimeSpan.FromSeconds(3);
 
     private Moment? _giveUpAt;
+    private KillCause _cause;
 
     public Moment AskedAt { get; private set; }
 
@@ -17,15 +18,27 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
     // Whether SIGKILL was sent.
     public bool IsKilling => _giveUpAt is not null;
 
-    public void Begin(Moment now, TimeSpan grace)
+    public void Begin(Moment now, TimeSpan grace, KillCause cause)
     {
+        _cause = cause;
         AskedAt = now;
         KillAt = now + grace;
         _giveUpAt = null;
     }
 
     // The grace that is left never becomes longer.
-    public void Shorten(Moment killAt) => KillAt = killAt < KillAt ? killAt : KillAt;
+    public void Shorten(Moment killAt, KillCause cause)
+    {
+        if (killAt < KillAt)
+        {
+            KillAt = killAt;
+            _cause = cause;
+        }
+    }
+
+    // Describes a SIGKILL that is sent now. deadAt: as in RunTime.
+    public KillReport ReportAt(Moment now, Moment deadAt, bool hasFirstEnded) =>
+        new(deadAt < KillAt ? KillCause.Deadline : _cause, now - AskedAt, hasFirstEnded);
 
     // Kills every process. To be called again and again, because a process may start others meanwhile. Returns null
     // until further calls are useless, and then what is left.

@@ -54,9 +54,12 @@ internal sealed unsafe class ProcessTree
     // The descendants that the last SignalAll found. At least one, because callers ask while a child lives.
     public Leftover Leftover => new(Math.Max(1, _found), _error != 0 ? _refused : _example, _error);
 
+    // Whether the last SignalAll found a process.
+    public bool HasFound => _found > 0;
+
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
-    // what a command starts for its clean-up. Without /proc, the group is signalled.
-    public void SignalAll(SignalNumber signal, int group, bool repeat)
+    // what a command starts for its clean-up. Without /proc, the group is signalled. spared: a pid that is left out.
+    public void SignalAll(SignalNumber signal, int group, bool repeat, int spared = 0)
     {
         _refused = _error = _found = _example = 0;
         if (!CanRead)
@@ -74,7 +77,7 @@ internal sealed unsafe class ProcessTree
             int descendants = 0;
             for (int i = 0; i < _count; i++)
             {
-                if (_descends[i] == 0 || IsEnded(_states[i]))
+                if (_descends[i] == 0 || IsEnded(_states[i]) || _pids[i] == spared)
                 {
                     continue;
                 }
