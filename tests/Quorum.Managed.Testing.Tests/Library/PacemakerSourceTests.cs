@@ -159,6 +159,20 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public Task Candidate_of_an_election_that_appears_during_the_join_prevents_the_term() =>
         AssertNoTermAsync(duringJoin: () => ChangeCandidates(left: [], joined: [Candidate]));
 
+    [Test]
+    public Task Leader_that_joins_between_the_look_and_the_join_prevents_the_term([Values(1u, 2u)] uint node)
+    {
+        // The first list is Pacemaker's, and the second one has the leaders.
+        int lists = 0;
+        return AssertNoTermAsync(CpgMembershipRequest.ResponseId, () =>
+        {
+            if (++lists == 2)
+            {
+                Change(Key, left: [], joined: [new(new NodeId(node), 99, CpgReason.NodeUp)]);
+            }
+        });
+    }
+
     // The agent waits for each member, also for one that is suspended just after its join.
     [Test]
     public async Task Second_process_of_the_chosen_node_does_not_join_the_group()
@@ -173,18 +187,18 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Term_of_a_candidate_that_has_gone_counts_from_the_answer_and_not_from_the_question()
     {
         ChangeCandidates(left: [], joined: [Candidate]);
-        int joins = 0;
         int lists = 0;
         Moment? answered = null;
         Refuses = (service, id) =>
         {
-            if (service == "cpg" && id == CpgJoinRequest.ResponseId && ++joins == 2)
+            // The first list is Pacemaker's. Then each look lists the leaders, and after them the candidates.
+            int list = service == "cpg" && id == CpgMembershipRequest.ResponseId ? ++lists : 0;
+            if (list == 4)
             {
                 ChangeCandidates(left: [Candidate], joined: []);
             }
-            else if (service == "cpg" && id == CpgMembershipRequest.ResponseId && joins == 2 && ++lists == 2)
+            else if (list == 5)
             {
-                // The first list belongs to the join, and this one is that of the candidates.
                 Time.Advance(ElectionRule.Longest / 2);
                 answered = Time.Now();
             }
@@ -216,23 +230,28 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         Assert.That((hasOvertaken, text is null, changed.IsCompleted), Is.EqualTo((true, true, true)));
     }
 
-    private void ChangeCandidates(CpgMember[] left, CpgMember[] joined)
+    private void ChangeCandidates(CpgMember[] left, CpgMember[] joined) =>
+        Change(ElectionGroups.Candidates(Name), left, joined);
+
+    private void Change(string group, CpgMember[] left, CpgMember[] joined)
     {
         lock (Nodes.Cluster.Mutex)
         {
-            Nodes.Cluster.Services.OfType<CpgService>().First().Change(ElectionGroups.Candidates(Name), left, joined);
+            Nodes.Cluster.Services.OfType<CpgService>().First().Change(group, left, joined);
         }
     }
 
+    private Task AssertNoTermAsync(Action duringJoin) => AssertNoTermAsync(CpgJoinRequest.ResponseId, duringJoin);
+
     // The source reports once at its start, and once after each attempt.
-    private async Task AssertNoTermAsync(Action duringJoin)
+    private async Task AssertNoTermAsync(int answerId, Action duringAnswer)
     {
         using CancellationTokenSource stop = new();
         Refuses = (service, id) =>
         {
-            if (service == "cpg" && id == CpgJoinRequest.ResponseId)
+            if (service == "cpg" && id == answerId)
             {
-                duringJoin();
+                duringAnswer();
             }
 
             return null;

@@ -1,4 +1,6 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
@@ -64,11 +66,59 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
         Assert.That(Reason, Is.Null);
     }
 
-    private Task<ILeaderTerm> LeadAsync()
+    [Test]
+    public async Task Candidate_that_stands_by_makes_no_new_connection()
+    {
+        await using CpgConnection pacemaker = await JoinAsync(2, Controllers);
+        await using CpgConnection leader = await JoinAsync(2, Key);
+        await AssertNoNewConnectionAsync();
+    }
+
+    [Test]
+    public Task Candidate_that_waits_for_Pacemaker_to_start_makes_no_new_connection()
+    {
+        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
+        return AssertNoNewConnectionAsync();
+    }
+
+    [TestCase(1u, false)]
+    [TestCase(2u, false)]
+    [TestCase(2u, true)]
+    public async Task Chosen_candidate_that_waits_for_another_process_makes_no_new_connection(uint node, bool elects)
+    {
+        await using CpgConnection pacemaker = await JoinAsync(2, Controllers);
+        await using CpgConnection other = await JoinAsync(node, elects ? ElectionGroups.Candidates(Name) : Key);
+        Nodes[1].SetKey(Key, Chosen);
+        await AssertNoNewConnectionAsync();
+    }
+
+    // Counts the connections to cpg. The monitor may connect to other services again if the test's clock runs ahead.
+    private async Task AssertNoNewConnectionAsync()
+    {
+        int connections = 0;
+        int lists = 0;
+        Refuses = (service, id) =>
+        {
+            // Each new connection asks for its node.
+            Interlocked.Add(ref connections, service == "cpg" && id == CpgLocalGetRequest.ResponseId ? 1 : 0);
+            Interlocked.Add(ref lists, service == "cpg" && id == CpgMembershipRequest.ResponseId ? 1 : 0);
+            return null;
+        };
+        using CancellationTokenSource stop = new();
+        Task leading = LeadAsync(stop.Token);
+        await PassUntilAsync(() => Volatile.Read(ref lists) >= 2, "the first looks");
+        int atStart = Volatile.Read(ref connections);
+        await PassUntilAsync(() => Volatile.Read(ref lists) >= 10, "further looks");
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        Assert.That(connections, Is.Positive.And.EqualTo(atStart));
+    }
+
+    private Task<ILeaderTerm> LeadAsync(CancellationToken stop = default)
     {
         (_error, _wait) = (null, null);
         Candidacy candidacy = new(0, null, error => _error = error) { Waits = wait => _wait = wait };
-        return LeaderSources.Create(Name, OptionsAt(1), ConnectorAt(1), Time).LeadAsync(candidacy, default);
+        return LeaderSources.Create(Name, OptionsAt(1), ConnectorAt(1), Time).LeadAsync(candidacy, stop);
     }
 
     private Task SaysAsync(string text) =>

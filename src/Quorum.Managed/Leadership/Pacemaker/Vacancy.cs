@@ -1,8 +1,7 @@
 namespace Quorum.Managed;
 
 // Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
-internal sealed class Vacancy(
-    string name, LeaderElectionOptions options, ElectionConnector connector, Candidacy candidacy)
+internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupLookup groups, Candidacy candidacy)
 {
     private bool _hasPacemakerRun;
     private bool _wasVacant;
@@ -28,21 +27,14 @@ internal sealed class Vacancy(
 
     public async Task LookAndReportAsync(CancellationToken cancellationToken)
     {
-        CpgConnection groups = await connector
-            .ConnectAsync(stop => PacemakerPresence.ConnectToAskAsync(options.Connection, stop), cancellationToken)
-            .ConfigureAwait(false);
-        await using (groups.ConfigureAwait(false))
-        {
-            bool runs = await PacemakerPresence.RunsAsync(groups, cancellationToken).ConfigureAwait(false);
-            bool isVacant = runs && await groups
-                .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false) is [];
+        bool runs = await PacemakerPresence.RunsAsync(groups, cancellationToken).ConfigureAwait(false);
+        bool isVacant = runs && await groups
+            .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false) is [];
 
-            // Nobody leads for a moment in each handover, so one look is not enough.
-            _reason = !runs ? NoPacemaker : isVacant && _wasVacant ? NoProcess : null;
-            _wasVacant = isVacant;
-            _hasPacemakerRun |= runs;
-        }
-
+        // Nobody leads for a moment in each handover, so one look is not enough.
+        _reason = !runs ? NoPacemaker : isVacant && _wasVacant ? NoProcess : null;
+        _wasVacant = isVacant;
+        _hasPacemakerRun |= runs;
         Report();
     }
 
