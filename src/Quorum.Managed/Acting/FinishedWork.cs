@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Quorum.Managed;
 
 // The cancellation tokens of work that has finished in a quorate period. Something that the work has started may still
@@ -76,41 +74,29 @@ internal sealed class FinishedWork
     // Not a ConditionalWeakTable: with so many short-lived keys it keeps growing, and makes each collection slower.
     private sealed class OlderTokens
     {
-        // A token's WaitHandle does not keep the token alive, and a thread that waits holds only the SafeWaitHandle.
-        // The token keeps that handle alive, so an entry is of no use once its handle was collected.
-        private readonly List<(WeakReference<CancellationTokenSource> Source, WeakReference<SafeWaitHandle> Handle)>
-            _tokens = [];
-
+        private readonly List<WeakReference<CancellationTokenSource>> _tokens = [];
         private int _pruneAt = RecentCount;
 
         public void Add(CancellationTokenSource source)
         {
             if (_tokens.Count >= _pruneAt)
             {
-                _ = _tokens.RemoveAll(static token => !token.Handle.TryGetTarget(out _));
+                _ = _tokens.RemoveAll(static token => !token.TryGetTarget(out _));
                 _pruneAt = RecentCount + (2 * _tokens.Count);
             }
 
-            _tokens.Add((new(source), new(source.Token.WaitHandle.SafeWaitHandle)));
+            _tokens.Add(new(source));
         }
 
         public void Lose(Action<Exception>? unobservedError)
         {
-            foreach (var token in _tokens)
+            foreach (WeakReference<CancellationTokenSource> token in _tokens)
             {
-                if (token.Source.TryGetTarget(out CancellationTokenSource? source))
+                if (token.TryGetTarget(out CancellationTokenSource? source))
                 {
                     Cancel(source, unobservedError);
                 }
-                else if (token.Handle.TryGetTarget(out SafeWaitHandle? handle))
-                {
-                    // That fails if the user has disposed the handle. Nobody waits for it then.
-                    UserCode.Run(Set, handle);
-                }
             }
         }
-
-        // The event is not disposed, because the handle is the user's.
-        private static void Set(SafeWaitHandle handle) => new ManualResetEvent(false) { SafeWaitHandle = handle }.Set();
     }
 }

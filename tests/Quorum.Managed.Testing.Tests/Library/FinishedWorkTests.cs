@@ -48,9 +48,11 @@ public sealed class FinishedWorkTests
     {
         TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
         object? held = null;
+        WaitHandle? handle = null;
         await RunAsync(lost =>
         {
             CancellationTokenRegistration registration = lost.Register(stopped.SetResult);
+            handle = lost.WaitHandle;
             held = holds switch
             {
                 "token" => lost,
@@ -62,6 +64,7 @@ public sealed class FinishedWorkTests
         GC.Collect();
         _monitor.SetInquorate();
         await Wait.ForAsync(stopped.Task);
+        Assert.That(handle!.WaitOne(Wait.Bound));
         GC.KeepAlive(held);
     }
 

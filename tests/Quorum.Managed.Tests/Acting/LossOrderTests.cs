@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Microsoft.Win32.SafeHandles;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
@@ -34,32 +32,22 @@ public sealed class LossOrderTests
         Assert.That(late.IsCancellationRequested);
     }
 
-    // A thread that waits holds no more than the SafeWaitHandle.
     [Test]
-    public void Wait_handle_of_old_work_is_set_although_nothing_holds_its_token()
+    public void Finished_work_costs_no_wait_handle()
     {
         FinishedWork finished = new();
-        using ManualResetEvent waiting = new(false) { SafeWaitHandle = KeepOne(finished) };
-        WeakReference forgotten = Forget(finished);
-        for (int i = 0; i < 1000; i++)
+        CancellationTokenSource[] calls = [.. Enumerable.Range(0, 1500).Select(_ => new CancellationTokenSource())];
+        Array.ForEach(calls, call => finished.Keep(call, null));
+
+        // A token makes its handle when it is first asked for it.
+        Assert.That(BytesForHandleOf(calls[^1]), Is.Positive);
+        Assert.That(BytesForHandleOf(calls[0]), Is.Positive);
+
+        static long BytesForHandleOf(CancellationTokenSource call)
         {
-            _ = Forget(finished);
-        }
-
-        GC.Collect();
-        Assert.That((waiting.WaitOne(0), forgotten.IsAlive), Is.EqualTo((false, false)));
-        finished.Lose(null);
-        Assert.That(waiting.WaitOne(0));
-
-        [MethodImpl(MethodImplOptions.NoInlining)]
-        static WeakReference Forget(FinishedWork finished) => new(KeepOne(finished));
-
-        [MethodImpl(MethodImplOptions.NoInlining)]
-        static SafeWaitHandle KeepOne(FinishedWork finished)
-        {
-            CancellationTokenSource source = new();
-            finished.Keep(source, null);
-            return source.Token.WaitHandle.SafeWaitHandle;
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            _ = call.Token.WaitHandle;
+            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 
