@@ -1,0 +1,69 @@
+"""Builds what the nodes find in /shared/built."""
+import os
+import platform
+import re
+import shutil
+
+import manual
+from cluster import BUILT, REPOSITORY, WORK, run
+
+# The last release whose units did not stop and start with corosync.
+FORMER_VERSION, FORMER_COMMIT = "0.6.0", "824d4217"
+
+
+def make_packages():
+    architecture, debian = {"x86_64": ("x64", "amd64"), "aarch64": ("arm64", "arm64")}[platform.machine()]
+    programs = WORK / f"programs/linux-{architecture}"
+    programs.mkdir(parents=True)
+
+    def take(variable, target):
+        if given := os.environ.get(variable):
+            run("sh", "-c", f'mkdir -p "$1" && cp "$0"/*_{debian}.deb "$0"/*.{platform.machine()}.rpm "$1"',
+                os.path.abspath(given), target)
+        return given
+
+    if take("QUORUM_TEST_PACKAGES", BUILT / "new"):
+        run("dpkg-deb", "--extract", *(BUILT / "new").glob("quorum-managed_*.deb"), WORK / "unpacked")
+        shutil.copy(WORK / "unpacked/usr/bin/quorum", programs)
+    else:
+        for variable, name, script in (("QUORUM_TEST_COMMAND", "quorum", "deploy/build.sh"),
+                                       ("QUORUM_TEST_GATEWAY", "quorum-gateway", "deploy/build-gateway.sh")):
+            if given := os.environ.get(variable):
+                shutil.copy(given, programs / name)
+            else:
+                run(script, programs, timeout=None)
+        run("deploy/packages.sh", BUILT / "new", QUORUM_PROGRAMS=programs.parent)
+
+    if not take("QUORUM_TEST_FORMER_PACKAGES", BUILT / "former"):
+        # That release's units and scripts around today's program, which spares a second build with Native AOT.
+        (programs / "quorum-gateway").unlink(missing_ok=True)
+        run("git", "archive", "--prefix=former/", "--output", WORK / "former.tar", FORMER_COMMIT, "deploy")
+        run("tar", "-xf", WORK / "former.tar", "-C", WORK)
+        run(WORK / "former/deploy/packages.sh", BUILT / "former",
+            QUORUM_PROGRAMS=programs.parent, QuorumVersion=FORMER_VERSION, SOURCE_DATE_EPOCH="1700000000")
+
+
+def make_dotnet_programs():
+    quick = ("-p:RunAnalyzers=false", "--disable-build-servers")
+    # In a folder of its own and under a lock, because other tests and the other release may run at the same time.
+    artifacts = REPOSITORY / "artifacts/nodes/build"
+    artifacts.mkdir(parents=True, exist_ok=True)
+    run("flock", "--close", artifacts, "dotnet", "publish", "samples/Leader", "-o", BUILT / "billing",
+        "--artifacts-path", artifacts, *quick, timeout=None)
+    shutil.copy(REPOSITORY / "samples/Leader/billing.service", BUILT)
+
+    # A .NET host that tells systemd that it is ready, with the line of the manual.
+    version = re.search(r'Extensions.Hosting" Version="(.*?)"', (REPOSITORY / "Directory.Packages.props").read_text())
+    project = WORK / "Ready"
+    project.mkdir()
+    (project / "Ready.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk">
+        <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+        <ItemGroup><PackageReference Include="Microsoft.Extensions.Hosting.Systemd" Version="{version[1]}"/></ItemGroup>
+        </Project>""")
+    (project / "Program.cs").write_text(f"""
+        using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Hosting;
+        using Microsoft.Extensions.Hosting.Systemd;
+        new HostBuilder().ConfigureServices(services => {manual.span("docs/exec.md", "ISystemdNotifier")})
+            .Build().Run();""")
+    run("dotnet", "publish", project, "-o", BUILT / "ready", *quick, timeout=None)

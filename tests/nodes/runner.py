@@ -1,0 +1,61 @@
+"""Runs the cases side by side, each on a cluster of its own. run.sh starts it."""
+import os
+import shutil
+import signal
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+
+import builds
+import maintenance_cases
+import package_cases
+import recipe_cases
+from cluster import REPOSITORY, Cluster, interrupted, run
+
+LOGS = REPOSITORY / "artifacts/nodes" / os.environ["RELEASE"]
+
+
+def passes(number, name, case):
+    if interrupted.is_set():
+        return False
+    began = time.monotonic()
+    cluster = Cluster(f"test-{os.getpid()}-{number}")
+    shutil.rmtree(LOGS / name, ignore_errors=True)
+    failure = ""
+    try:
+        case(cluster)
+        for node in cluster.nodes:
+            assert "ordering cycle" not in node.run("journalctl _PID=1"), f"{node} has an ordering cycle"
+    except Exception:
+        failure = f"{traceback.format_exc()}The journals are in {LOGS / name}\n"
+        cluster.save_logs(LOGS / name)
+    finally:
+        cluster.machines("down")
+    notes = "".join(f"    {note}\n" for note in cluster.notes)
+    print(f"{'  Failed' if failure else '  Passed'} {name} ({time.monotonic() - began:.0f} s)\n{notes}{failure}",
+          end="", flush=True)
+    return not failure
+
+
+def main(words):
+    cases = {name.removeprefix("test_"): case for module in (maintenance_cases, package_cases, recipe_cases)
+             for name, case in vars(module).items() if name.startswith("test_")}
+    for word in words:
+        if not any(word in name for name in cases):
+            sys.exit("\n  ".join([f"nodes: no case has '{word}' in its name. The cases are:", *cases]))
+    names = [name for name in cases if not words or any(word in name for word in words)]
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: interrupted.set())
+    run("tests/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
+    # Before any cluster runs, because a compiler keeps all processors busy.
+    builds.make_packages()
+    if any("dotnet" in name for name in names):
+        builds.make_dotnet_programs()
+    with ThreadPoolExecutor(3) as pool:
+        results = list(pool.map(passes, range(len(names)), names, map(cases.get, names)))
+    print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
+    return 0 if all(results) else 1
+
+
+sys.exit(main(sys.argv[1:]))
