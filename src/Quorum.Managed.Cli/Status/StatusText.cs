@@ -149,13 +149,19 @@ internal static class StatusText
     private static string? Upgrade(StatusReport report)
     {
         ClusterView view = report.Details.View;
-        string? outdated = report.RingId is null ? null
-            : view.Transport is "udp" or "udpu" ? $"the transport {view.Transport}"
-            : view.IsEncrypted == false ? "no encryption (crypto_cipher)"
-            : null;
-        return outdated is null ? null
-            : $"corosync.conf has {outdated}. The release of corosync after 3.1.10 does not start with that, unless "
-                + "its package was built to allow it.";
+        return report.RingId is null ? null
+            : view.Transport is "udp" or "udpu" ? Outdated($"the transport {view.Transport}")
+            : view.Encryption switch
+            {
+                EncryptionSetting.Off => Outdated("no encryption (crypto_cipher)"),
+                EncryptionSetting.Default => "corosync.conf names no cipher (crypto_cipher). corosync up to 3.1.10 "
+                    + "then does not encrypt. Later releases do, and need a key.",
+                _ => null,
+            };
+
+        static string Outdated(string setting) =>
+            $"corosync.conf has {setting}. The release of corosync after 3.1.10 does not start with that, unless "
+            + "its package was built to allow it.";
     }
 
     private static void Line(TextWriter writer, string name, string? value) =>

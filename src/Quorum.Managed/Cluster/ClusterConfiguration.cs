@@ -17,7 +17,7 @@ internal sealed record ClusterConfiguration(
     public VoteSettings? Settings { get; init; }
 
     // Whether corosync.conf has the messages between the nodes encrypted. Null unless it was asked for.
-    public bool? IsEncrypted { get; init; }
+    public EncryptionSetting? Encryption { get; init; }
 
     // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
     private const int MostKeys = 65_536;
@@ -72,11 +72,15 @@ internal sealed record ClusterConfiguration(
         return configuration with
         {
             Settings = await VoteSettings.ReadAsync(connection, cancellationToken).ConfigureAwait(false),
-            // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth, which is
-            // off by default.
-            IsEncrypted = await TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
-                ? cipher is not "none"
-                : await TextAsync("totem.secauth").ConfigureAwait(false) is "on",
+            // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth.
+            Encryption = await TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
+                ? cipher is "none" ? EncryptionSetting.Off : EncryptionSetting.On
+                : await TextAsync("totem.secauth").ConfigureAwait(false) switch
+                {
+                    null => EncryptionSetting.Default,
+                    "on" => EncryptionSetting.On,
+                    _ => EncryptionSetting.Off,
+                },
         };
 
         ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
@@ -112,4 +116,12 @@ internal sealed record ConfiguredNode(
 
     private static bool IsAddress(string field) =>
         field.StartsWith("ring", StringComparison.Ordinal) && field.EndsWith("_addr", StringComparison.Ordinal);
+}
+
+internal enum EncryptionSetting
+{
+    // corosync.conf does not say. The default depends on corosync's version, and cmap does not show it.
+    Default = 0,
+    Off = 1,
+    On = 2,
 }

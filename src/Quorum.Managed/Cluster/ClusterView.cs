@@ -65,7 +65,7 @@ public sealed record ClusterView
     internal VoteSettings? VoteSettings { get; init; }
 
     // Null when the configuration is missing.
-    internal bool? IsEncrypted { get; init; }
+    internal EncryptionSetting? Encryption { get; init; }
 
     // Members that run under another id than corosync.conf gives them. A reload changes the node list, but not the id
     // of a running corosync. Such a machine is in the view twice: as a member without a name, and as an absent node.

@@ -110,7 +110,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
             Votes = votes.Value is { } reported ? ClusterVotes.Of(reported.Own) : null,
             ConfiguredVotes = configuration.Value?.Votes,
             VoteSettings = configuration.Value?.Settings,
-            IsEncrypted = configuration.Value?.IsEncrypted,
+            Encryption = configuration.Value?.Encryption,
             RenumberedMembers = configuration.Value is { Nodes: var listed } && all.Any(IsAbsent)
                 ? [.. nodes.Where(id => !listed.ContainsKey(id))]
                 : [],

@@ -175,6 +175,20 @@ public sealed class ExplanationTests
             : Does.Contain($"\ncorosync.conf has {what}. The release of corosync after 3.1.10 does not start with"));
     }
 
+    [TestCase(null, "corosync.conf names no cipher")]
+    [TestCase("off", "corosync.conf has no encryption")]
+    [TestCase("on", null)]
+    public async Task Status_does_not_take_a_missing_cipher_for_no_encryption(string? secauth, string? line)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+
+        // The simulator cannot drop a key of its own, but a binary value counts as missing.
+        simulator.SetKey("totem.crypto_cipher", CmapValue.FromBytes(CmapValueType.Binary, [0]));
+        simulator.SetKey("totem.secauth", secauth is null ? null : CmapValue.Of(secauth));
+        CommandRun run = await AskAsync(simulator, "status");
+        Assert.That(run.Out, line is null ? Does.Not.Contain("encrypt") : Does.Contain(line));
+    }
+
     [Test]
     public async Task Check_without_is_not_known_where_an_option_decides()
     {
