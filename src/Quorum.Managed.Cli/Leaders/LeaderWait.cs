@@ -33,6 +33,9 @@ internal static class LeaderWait
             }
 
             cancellationToken.ThrowIfCancellationRequested();
+
+            // The event of a change can still be on its way, and the message would then say that this node leads.
+            CompleteIfLeading();
             bool isLeader = leads.Task.IsCompleted;
             bool isKnown = election.Error is null && monitor.Current.State != QuorumState.Unknown;
             if (!isLeader && !(isQuiet && isKnown))

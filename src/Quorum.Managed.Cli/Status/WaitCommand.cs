@@ -28,35 +28,35 @@ internal static class WaitCommand
             monitor.Start();
             using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(daemon.GivenTimeout(result) ?? Timeout.InfiniteTimeSpan);
+            QuorumSnapshot last;
             try
             {
-                Action<string> say = !isQuiet ? host.WriteError : static _ => { };
-                StatusReport report = StatusReport.Of(await WaitAsync(monitor, say, limit.Token));
-                if (!isQuiet)
-                {
-                    string line = json ? StatusJson.Of(report) : $"{QuorateText.Of(true)}, basis {report.Basis}";
-                    _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
-                }
-
-                return ExitCodes.Done;
+                last = await WaitAsync(monitor, !isQuiet ? host.WriteError : static _ => { }, limit.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                QuorumSnapshot last = monitor.Current;
+                // Quorum can come at this very moment.
+                last = monitor.Current;
+            }
+
+            StatusReport report = StatusReport.Of(last);
+            if (!last.IsQuorate)
+            {
                 string problem = $"not quorate after {Durations.Format(daemon.GivenTimeout(result)!.Value)}: {last}";
+                report = report with { Error = CommandHost.OneLine(problem) };
                 if (!isQuiet || last.State == QuorumState.Unknown)
                 {
                     host.WriteError(problem);
                 }
-
-                if (json && !isQuiet)
-                {
-                    StatusReport report = StatusReport.Of(last) with { Error = CommandHost.OneLine(problem) };
-                    _ = host.TryWrite(writer => StatusJson.Write(writer, report), CommandHost.NoLimit);
-                }
-
-                return ExitCodes.For(last.State);
             }
+
+            if ((last.IsQuorate || json) && !isQuiet)
+            {
+                string line = json ? StatusJson.Of(report) : $"{QuorateText.Of(true)}, basis {report.Basis}";
+                _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
+            }
+
+            return ExitCodes.For(last.State);
         });
         return command;
     }

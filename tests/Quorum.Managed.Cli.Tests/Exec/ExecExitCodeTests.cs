@@ -67,6 +67,21 @@ public sealed class ExecExitCodeTests : ExecFixture
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
     }
 
+    // Without a node list the votes for a fencing token never come, and exec waits for them for a second.
+    [Test]
+    public async Task Timeout_on_a_quorate_node_does_not_call_it_not_quorate()
+    {
+        Simulator.SetKey("nodelist.node.0.nodeid", Protocol.CmapValue.Of("unreadable"));
+        CommandResult result = await RunAsync(Words(["--timeout", "1s"], "true"));
+
+        // On a busy machine exec may have no answer yet, or may look so late that it starts the command.
+        Assert.That(
+            result.Error,
+            result.ExitCode == 1
+                ? Does.Contain("not started after 1 s: this node is quorate, but")
+                : Does.Not.Contain("1 s: quorate"));
+    }
+
     [Test]
     public async Task Timeout_limits_the_settle_time_too()
     {
