@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
 
 // Asks Pacemaker again and again what it has this node do.
+[SuppressMessage("Design", "CA1001", Justification = "It lives as long as the process.")]
 internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
 {
     // An answer takes some 30 ms of processor time.
@@ -10,6 +12,9 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
 
     private PacemakerOrder _latest = new();
     private NodeId? _node;
+
+    // Kept while Pacemaker answers and this node is not online. That can last, and new connections cost corosync much.
+    private ClusterViewReader? _reader;
 
     public PacemakerOrder Latest => Volatile.Read(ref _latest);
 
@@ -40,9 +45,14 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
 
         if (_node is null && answer.View is not null)
         {
-            ClusterView cluster = await ClusterView.ReadAsync(corosync);
+            ClusterView cluster = await (_reader ??= new ClusterViewReader(corosync)).ReadAsync();
             answer = answer.For(cluster);
             _node = answer.View is null ? null : cluster.LocalNode;
+        }
+        else if (_reader is { } unused)
+        {
+            _reader = null;
+            await unused.DisposeAsync();
         }
 
         return _node is { } id && answer.View?.Find(id) is { IsOnline: true } node

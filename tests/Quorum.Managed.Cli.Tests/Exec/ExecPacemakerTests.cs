@@ -50,6 +50,17 @@ public sealed class ExecPacemakerTests : ExecFixture
     }
 
     [Test]
+    public async Task Connections_that_find_this_node_are_kept_until_it_is_online()
+    {
+        await using NodeProcess exec = Start(FakeCrmMon.Answer("pending"));
+        await SaysAsync(exec, "this node is not online");
+        Assert.That(Simulator.ConnectionCount, Is.EqualTo(2), "one is the monitor's");
+        await _pacemaker.SayAsync(FakeCrmMon.Answer());
+        await StartedAsync(exec);
+        await Wait.UntilAsync(() => Simulator.ConnectionCount == 1, "the end of the second connection");
+    }
+
+    [Test]
     public async Task Nothing_starts_while_Pacemaker_does_not_answer()
     {
         await using NodeProcess exec = Start("", "--timeout", "3s");
