@@ -173,6 +173,17 @@ public abstract class ExecFixture
         Simulator.SetKey("quorum_managed.leader." + election, key is null ? null : CmapValue.Of(key));
     }
 
+    // As a reload of corosync does. A lease is nearly as long.
+    private protected void SetConsensus(TimeSpan timeout) =>
+        Simulator.SetKey("runtime.config.totem.consensus", CmapValue.Of((uint)timeout.TotalMilliseconds));
+
+    // The lease is renewed no more, and a reload makes it so short that it is over. Needs --lease-margin 1ms.
+    private protected void EndLeaseByReload()
+    {
+        Simulator.Cluster.Freeze(1);
+        SetConsensus(TimeSpan.FromMilliseconds(100));
+    }
+
     private protected void LoseQuorum() => Simulator.Cluster.Partition([1], [2, 3]);
 
     // The guard of an exec. The process that it has forked for the command has its name until it becomes the command.
@@ -180,6 +191,16 @@ public abstract class ExecFixture
     {
         int[] named = [.. Living().Where(static process => NameOf(process) == "quorum-guard")];
         return named.Single(process => process != exec.Pid && !named.Contains(ParentOf(process)));
+    }
+
+    // The process that waits to become the command. Once it exists, the guard has finished its own start.
+    private protected async Task<int> PreparedAsync()
+    {
+        int waiting = 0;
+        await Wait.UntilAsync(
+            () => (waiting = Living().Find(static process => NameOf(ParentOf(process)) == "quorum-guard")) > 0,
+            "the process that waits");
+        return waiting;
     }
 
     private protected Task NothingLivesAsync() => Wait.UntilAsync(

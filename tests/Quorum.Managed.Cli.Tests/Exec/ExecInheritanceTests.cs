@@ -100,18 +100,21 @@ public sealed class ExecInheritanceTests : ExecFixture
         Assert.That(result.Output, Is.EqualTo("1\n"), result.Error);
     }
 
+    // As an update of the .NET tool does. corosync is down, so exec has not yet run the code of a connection.
     [Test]
-    public async Task Program_that_is_removed_while_it_waits_still_starts_the_command()
+    public async Task Program_that_is_removed_while_it_waits_still_starts_the_command([Values] bool leads)
     {
-        LoseQuorum();
+        Name("billing");
+        Simulator.Cluster.Kill(1);
         string copy = Path.Combine(Folder, "bin");
         CommandResult copied = await RunAsync("cp", "-r", AppContext.BaseDirectory, copy);
         Assert.That(copied.ExitCode, Is.Zero, copied.Error);
-        string[] words = Words([], "sh", "-c", "echo ran");
+        string[] words = Words(leads ? ["--leader", "billing"] : [], "sh", "-c", "echo ran");
         await using NodeProcess exec = Start([Path.Combine(copy, "quorum"), .. words[1..]]);
-        await SaysAsync(exec, "still waiting for quorum");
+        await SaysAsync(exec, "still waiting");
+        await PreparedAsync();
         Directory.Delete(copy, recursive: true);
-        Simulator.Cluster.Heal();
+        Simulator.Cluster.Join(1);
         CommandResult end = await EndAsync(exec);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "ran\n")), end.Error);
     }
