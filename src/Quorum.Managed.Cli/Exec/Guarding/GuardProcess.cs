@@ -145,7 +145,9 @@ internal static unsafe class GuardProcess
     private static void Loop(Guard guard, CommandChild child, Channel exec)
     {
         const int watched = 4;
-        int signals = Libc.Signalfd(SignalSet.Held);
+
+        // exec sends SIGCONT with each tick. It continues the guard even if it stays pending, and then it wakes nobody.
+        int signals = Libc.Signalfd(SignalSet.Held & ~SignalSet.Of((int)SignalNumber.Continue));
         int timer = Libc.TimerfdCreate();
         byte* buffer = (byte*)NativeMemory.Alloc(SignalInfoBytes * SignalInfos);
         Libc.Pollfd* poll = stackalloc Libc.Pollfd[watched];
