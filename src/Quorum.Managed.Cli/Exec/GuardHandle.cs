@@ -24,6 +24,7 @@ internal sealed unsafe class GuardHandle
     private int _pid;
     private Channel _channel;
     private RunTime _time;
+    private bool _hasSentTime;
     private bool _isEnding;
     private bool _hasFirstEnded;
     private bool _hasReportedKill;
@@ -79,8 +80,9 @@ internal sealed unsafe class GuardHandle
             Continue();
         }
 
+        // Each message wakes the guard, and most ticks bring no new time.
+        _hasSentTime = (_hasSentTime && time == _time) || _channel.Send(GuardMessage.Renew(time));
         _time = time;
-        Send(GuardMessage.Renew(time));
     }
 
     // The command must be dead at this time, unless it must be dead earlier anyway.
@@ -295,7 +297,8 @@ internal sealed unsafe class GuardHandle
     {
         if (now >= _time.DeadAt || now > _schedule.KillAt + LongestAnswerTime)
         {
-            _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, spared: _pid);
+            // exec can have other children, such as the reader of its output: those of the shell that became exec.
+            _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, below: _pid);
             if (_tree.HasFound)
             {
                 ReportKill(_schedule.ReportAt(now, _time.DeadAt, _hasFirstEnded).Text);

@@ -81,6 +81,7 @@ public sealed class ExecSignalTests : ExecFixture
         await ReadAsync(exec, "term");
         await PressAgainAsync(exec);
         Assert.That((await EndAsync(exec)).ExitCode, Is.EqualTo(137));
+        Assert.That(exec.Error, Does.Match("sent SIGKILL .* at the third SIGINT"));
         await NothingLivesAsync();
     }
 

@@ -40,6 +40,30 @@ public sealed class ExecSlowGuardTests : ExecFixture
         await NothingLivesAsync();
     }
 
+    // Only the end of the lease can end this command: both graces would outlast the test. cat is a child of exec
+    // and no part of the command, so it must live to pass the line on.
+    [Test]
+    public async Task Command_dies_with_the_lease_even_if_the_guard_hangs_after_it_has_sent_sigterm()
+    {
+        SetConsensus(TimeSpan.FromHours(1));
+        await using NodeProcess exec = InShell(
+            "exec 2> >(cat >&2); exec $QUORUM --strict --grace 30m --lease-margin 1ms sh -c \"$1\"", Stubborn);
+        int command = await StartedAsync(exec);
+        int guard = GuardOf(exec);
+        exec.Signal(NodeProcess.Terminate);
+        await ReadAsync(exec, "term");
+        await Wait.UntilAsync(() => StateOf(guard) == 'S', "a guard that has answered");
+        await using NodeProcess tracer = Start("python3", "-c", Hold, $"{guard}");
+        await ReadAsync(tracer, "held");
+        EndLeaseByReload();
+        await GoneAsync(command);
+        await SaysAsync(exec, "because the lease was ending");
+
+        tracer.CloseInput();
+        Assert.That((await EndAsync(exec)).Error.Split('\n'), Has.One.Contain("SIGKILL"));
+        await NothingLivesAsync();
+    }
+
     private async Task LoseQuorumWithSlowGuardAsync(NodeProcess exec, string heldUntil)
     {
         int guard = GuardOf(exec);

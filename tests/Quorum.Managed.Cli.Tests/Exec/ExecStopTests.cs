@@ -136,6 +136,20 @@ public sealed class ExecStopTests : ExecFixture
         await NothingLivesAsync();
     }
 
+    // Other nodes wait only for the new lease. The old lease and the grace would outlast this test.
+    [Test]
+    public async Task Reload_that_shortens_the_lease_brings_sigkill_forward()
+    {
+        SetConsensus(TimeSpan.FromHours(1));
+        await using NodeProcess exec = Exec(Stubborn, "--strict", "--grace", "30m", "--lease-margin", "1ms");
+        await StartedAsync(exec);
+        EndLeaseByReload();
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
+        Assert.That(end.Error, Does.Contain("SIGKILL"));
+        await NothingLivesAsync();
+    }
+
     [Test]
     public async Task Exec_that_hangs_during_a_long_stop_is_a_loss()
     {

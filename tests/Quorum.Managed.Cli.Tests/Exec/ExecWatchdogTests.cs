@@ -94,10 +94,7 @@ public sealed class ExecWatchdogTests : ExecFixture
         LoseQuorum();
         await using NodeProcess exec = Exec("echo ran");
         await SaysAsync(exec, "still waiting");
-        int waiting = 0;
-        await Wait.UntilAsync(
-            () => (waiting = Living().Find(static process => NameOf(ParentOf(process)) == "quorum-guard")) > 0,
-            "the process that waits");
+        int waiting = await PreparedAsync();
         Kill(waiting, signal);
         // On a busy machine a killed process takes a while to die. Until then it can still be made the command.
         await Wait.UntilAsync(() => signal == Stop || !Living().Contains(waiting), "its death");
@@ -115,6 +112,23 @@ public sealed class ExecWatchdogTests : ExecFixture
         LoseQuorum();
         Assert.That((await EndAsync(exec)).ExitCode, Is.EqualTo(1));
         await NothingLivesAsync();
+    }
+
+    [Test]
+    public async Task Guard_that_falls_silent_between_two_runs_is_replaced()
+    {
+        await using NodeProcess exec = Exec(Obedient, "--restart", "--max-staleness", "10s");
+        await StartedAsync(exec);
+        int guard = GuardOf(exec);
+
+        // The guard ends the run by itself, and exec can ask for the next one only when the guard is suspended.
+        exec.Signal(Stop);
+        await Wait.UntilAsync(() => Living().Count == 2 && StateOf(guard) == 'S', "an idle guard");
+        Kill(guard, Stop);
+        exec.Signal(Continue);
+        await StartedAsync(exec);
+        await SaysAsync(exec, "so exec kills it with SIGKILL and replaces it");
+        Assert.That(IsAlive(guard), Is.False);
     }
 
     [Test]

@@ -39,7 +39,7 @@ internal sealed unsafe class ProcessTree
         Proc.CopyTo(new Span<byte>(_path, Proc.Length));
         _path[Proc.Length] = 0;
         _directory = Libc.Opendir(_path);
-        Read();
+        Read(_root);
         CanRead = _count > 0;
 
         // The first call binds the function, which takes memory.
@@ -58,8 +58,9 @@ internal sealed unsafe class ProcessTree
     public bool HasFound => _found > 0;
 
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
-    // what a command starts for its clean-up. Without /proc, the group is signalled. spared: a pid that is left out.
-    public void SignalAll(SignalNumber signal, int group, bool repeat, int spared = 0)
+    // what a command starts for its clean-up. Without /proc, the group is signalled.
+    // below: signals only the descendants of this child.
+    public void SignalAll(SignalNumber signal, int group, bool repeat, int? below = null)
     {
         _refused = _error = _found = _example = 0;
         if (!CanRead)
@@ -72,12 +73,12 @@ internal sealed unsafe class ProcessTree
         int seen = 0;
         for (int pass = 0; pass < (repeat ? MostPasses : 1); pass++)
         {
-            Read();
+            Read(below ?? _root);
             int added = 0;
             int descendants = 0;
             for (int i = 0; i < _count; i++)
             {
-                if (_descends[i] == 0 || IsEnded(_states[i]) || _pids[i] == spared)
+                if (_descends[i] == 0 || IsEnded(_states[i]))
                 {
                     continue;
                 }
@@ -134,8 +135,8 @@ internal sealed unsafe class ProcessTree
         }
     }
 
-    // Reads all processes and marks those that descend from this one.
-    private void Read()
+    // Reads all processes and marks those that descend from the root.
+    private void Read(int root)
     {
         _count = 0;
         if (_directory == null)
@@ -153,7 +154,7 @@ internal sealed unsafe class ProcessTree
             }
         }
 
-        Mark();
+        Mark(root);
     }
 
     private void ReadProcess(byte* name)
@@ -201,7 +202,7 @@ internal sealed unsafe class ProcessTree
     }
 
     // /proc is sorted by number, so a parent is found by binary search. A child can have the lower number.
-    private void Mark()
+    private void Mark(int root)
     {
         bool changed = true;
         while (changed)
@@ -209,7 +210,7 @@ internal sealed unsafe class ProcessTree
             changed = false;
             for (int i = 0; i < _count; i++)
             {
-                if (_descends[i] == 0 && (_parents[i] == _root || IsMarked(_parents[i])))
+                if (_descends[i] == 0 && (_parents[i] == root || IsMarked(_parents[i])))
                 {
                     _descends[i] = 1;
                     changed = true;
