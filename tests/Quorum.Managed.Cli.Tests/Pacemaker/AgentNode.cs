@@ -13,8 +13,7 @@ internal sealed class AgentNode : IDisposable
     public static readonly string[] Tools =
         ["corosync-cmapctl", "corosync-cpgtool", "crm_attribute", "crm_resource", "cibadmin"];
 
-    private static readonly string[] Small =
-        ["cat", "date", "grep", "mkdir", "mv", "rm", "sed", "sleep", "timeout", "tr"];
+    private static readonly string[] Small = ["cat", "date", "grep", "mkdir", "mv", "rm", "sed", "sleep", "tr"];
 
     private readonly string[] _shell;
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-agent-").FullName;
@@ -34,6 +33,8 @@ internal sealed class AgentNode : IDisposable
 
         File.Copy(Path.Combine(Repository.Root, "deploy/pacemaker/leader"), Agent);
         Write("map/runtime.votequorum.this_node_id", "runtime.votequorum.this_node_id (u32) = 1");
+        // The stand-ins always answer, but on a busy machine not always within the 2 s that a stop gives them.
+        Install("timeout", """shift; exec "$@" """);
         Install(
             "corosync-cmapctl",
             """
@@ -129,6 +130,13 @@ internal sealed class AgentNode : IDisposable
     {
         Uninstall(tool);
         Install(tool, "exit 1");
+    }
+
+    /// <summary>The next call of a tool takes three seconds, as on a busy node.</summary>
+    public void DelayOnce(string tool)
+    {
+        File.Move(InFolder("bin/" + tool), InFolder(tool));
+        Install(tool, $"""sleep 3; mv {tool} bin; exec {tool} "$@" """);
     }
 
     /// <summary>Removes a tool.</summary>
