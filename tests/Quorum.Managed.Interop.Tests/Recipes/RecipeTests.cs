@@ -93,6 +93,13 @@ public sealed class RecipeTests : CorosyncFixture
         CorosyncNode survivor = cluster.Node(1);
         bool CanRun(RecipeJob job) => nodes != 2 || job.Recipe.Need != Need.Lead;
 
+        // These two samples connect once, with the library's own timeout. So they start before the jobs make load.
+        await using NodeProcess quickstart = survivor.Start(Recipe.Sample("Quickstart"));
+        Assert.That(await quickstart.ReadUntilAsync(static _ => true, Bound), Is.EqualTo("quorate now: True"));
+        await quickstart.ReadUntilAsync(static line => line.Contains("Left = ", StringComparison.Ordinal), Bound);
+        await using NodeProcess callbacks = survivor.Start(Recipe.Sample("Callbacks"));
+        await callbacks.ReadUntilAsync(static line => line.EndsWith("quorate True", StringComparison.Ordinal), Bound);
+
         RecipeJob[] lost = [.. recipes.Select(recipe => new RecipeJob(recipe, lostNode))];
         all.AddRange(lost);
         await UntilAsync(all, "start", lost.Where(CanRun), static job => job.Starts > 0);
@@ -111,10 +118,6 @@ public sealed class RecipeTests : CorosyncFixture
             await AskUntilYesAsync(survivor, QuorumCli.Program, "leaders", Recipe.CronElection);
         }
 
-        await using NodeProcess quickstart = survivor.Start(Recipe.Sample("Quickstart"));
-        Assert.That(await quickstart.ReadLineAsync(Bound), Is.EqualTo("quorate now: True"));
-        await using NodeProcess callbacks = survivor.Start(Recipe.Sample("Callbacks"));
-        await callbacks.ReadUntilAsync(static line => line.EndsWith("quorate True", StringComparison.Ordinal), Bound);
         Report("healthy, starts", all, static job => job.Starts);
         Dictionary<RecipeJob, int> startsBefore = others.ToDictionary(static job => job, static job => job.Starts);
 
