@@ -3,10 +3,6 @@
 set -euo pipefail
 [[ ${GITHUB_ACTIONS-} == true ]] || { echo "prepare-runner: this is only for GitHub's runners" >&2; exit 2; }
 
-# apt would start corosync, Pacemaker and Prometheus. The tests start their own, and expect none on the machine itself.
-printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
-chmod 755 /usr/sbin/policy-rc.d
-
 # Ubuntu 24.04 restricts the user namespaces of other users than root, which the tests of containers need.
 restriction=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
 [[ ! -e $restriction ]] || echo 0 >$restriction

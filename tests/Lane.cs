@@ -1,20 +1,20 @@
 namespace Quorum.Managed;
 
 /// <summary>
-/// The categories by which tests/run.sh selects tests, as <c>dotnet test --filter Category=Leases</c> does. A test
+/// The categories by which tests/lanes.txt selects tests, as <c>dotnet test --filter Category=Leases</c> does. A test
 /// needs none: it then runs in CI, and a test of Interop.Tests also runs with other releases of corosync.
 /// </summary>
 internal static class Lane
 {
     // When a test runs.
 
-    /// <summary>Left out of the quick run, because it starts many programs, makes load or needs a cluster.</summary>
+    /// <summary>Not in the suite quick or in plain <c>dotnet test</c>: it makes load, or takes long.</summary>
     public const string Slow = nameof(Slow);
 
-    /// <summary>In the quick run, although its project or its base class is <see cref="Slow"/>.</summary>
+    /// <summary>In the suite quick, although its project or its base class is <see cref="Slow"/>.</summary>
     public const string Quick = nameof(Quick);
 
-    /// <summary>Only <c>tests/run.sh --all</c> runs it: in the lane that it names, or else in the lane Rare.</summary>
+    /// <summary>Takes too long for CI, so another suite runs it.</summary>
     public const string Rare = nameof(Rare);
 
     // Parts of Interop.Tests that run side by side, each in a process of its own.
@@ -46,6 +46,9 @@ internal static class Lane
     /// <summary>Needs the static binary of the command.</summary>
     public const string StaticBinary = nameof(StaticBinary);
 
+    /// <summary>Builds the former release, and runs it beside this one.</summary>
+    public const string FormerRelease = nameof(FormerRelease);
+
     /// <summary>Runs after all others, because it judges times or keeps the machine busy.</summary>
     public const string Quiet = nameof(Quiet);
 
@@ -62,23 +65,23 @@ internal static class Lane
     /// <summary>Runs in CI over sockets too. Its clusters take their transport from QUORUM_TEST_IPC.</summary>
     public const string Sockets = nameof(Sockets);
 
-    /// <summary>As <see cref="Sockets"/>, but only <c>--all</c> runs it over sockets.</summary>
+    /// <summary>As <see cref="Sockets"/>, but only the suite clusters runs it over sockets.</summary>
     public const string MoreSockets = nameof(MoreSockets);
 
-    /// <summary><c>--all</c> also runs it on .NET, because it depends on how .NET starts and takes signals.</summary>
+    /// <summary>Also runs on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 
     /// <summary>Forecasts beside what Pacemaker then does. CI runs them with Pacemaker 3 too.</summary>
     public const string Forecasts = nameof(Forecasts);
 
-    /// <summary><c>--all</c> also runs it with Pacemaker 3.</summary>
+    /// <summary>Also runs with Pacemaker 3.</summary>
     public const string Pacemaker3 = nameof(Pacemaker3);
 
-    /// <summary><c>--all</c> also runs it with corosync for arm64, under qemu-user.</summary>
+    /// <summary>Also runs with corosync for arm64, under qemu-user.</summary>
     public const string Arm64 = nameof(Arm64);
 }
 
-/// <summary>Surroundings in which <c>tests/run.sh --all</c> repeats tests.</summary>
+/// <summary>Surroundings in which the suites versions and sid repeat tests.</summary>
 internal enum Surroundings
 {
     /// <summary>The corosync of Debian bullseye, trixie and sid.</summary>

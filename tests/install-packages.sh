@@ -2,17 +2,12 @@
 # Installs the Debian or Ubuntu packages that the tests need and this machine lacks. It does nothing for a user who is
 # not root, or without apt-get. A test whose package is missing is skipped with the reason, and fails on CI.
 #
-#   tests/install-packages.sh quick|full|ci|all
+#   tests/install-packages.sh quick|ci|all      for the suite quick, for .ci/run, or for all suites
 #
-# Each word includes the ones before it: the quick run, all tests, the checks of .ci/run, and tests/run.sh --all.
+# The tests start their own daemons. So the units of new packages are neither started nor left enabled, and no other
+# unit is stopped or restarted.
 set -uo pipefail
-case ${1-} in
-quick) level=0 ;;
-full) level=1 ;;
-ci) level=2 ;;
-all) level=3 ;;
-*) echo "install-packages: give one of quick, full, ci and all" >&2; exit 2 ;;
-esac
+[[ ${1-} =~ ^(quick|ci|all)$ ]] || { echo "install-packages: give one of quick, ci and all" >&2; exit 2; }
 
 # .ci/run and tests/run.sh both call this script. The second one waits here, and then finds nothing missing.
 exec 9<"$0"
@@ -35,7 +30,7 @@ need sqlite3 sqlite3
 need musl-gcc musl-tools
 need /usr/include/corosync/quorum.h libquorum-dev
 need systemd-notify systemd
-if ((level >= 1)); then
+if [[ $1 != quick ]]; then
     need corosync-qdevice corosync-qdevice
     need corosync-qnetd corosync-qnetd
     need clang clang
@@ -52,16 +47,15 @@ if ((level >= 1)); then
     need xmllint libxml2-utils
     need ha_cluster_exporter prometheus-hacluster-exporter
     need mariadbd mariadb-server-core mariadb-client-core
-fi
-if ((level >= 2)); then
     need mmdebstrap mmdebstrap
     need /usr/share/keyrings/debian-archive-keyring.gpg debian-archive-keyring # Ubuntu lacks Debian's keys.
     need shellcheck shellcheck
     need flake8 flake8
     need mypy mypy
 fi
-if ((level >= 3)); then
+if [[ $1 == all ]]; then
     need nft nftables
+    need systemd-nspawn systemd-container
     need /usr/bin/qemu-aarch64-static qemu-user-static
     need aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross
 fi
@@ -93,11 +87,27 @@ use_names_of_this_system() {
     done
 }
 
-if ((${#packages[@]})) && ((EUID == 0)) && command -v apt-get >/dev/null; then
-    echo "tests: installing ${packages[*]}" >&2
-    export DEBIAN_FRONTEND=noninteractive
-    if ! { apt update && use_names_of_this_system && apt install -y --no-install-recommends "${packages[@]}"; }; then
-        echo "tests: could not install ${packages[*]}" >&2
-        exit 1
-    fi
-fi
+disable_units_of() { # PACKAGE..
+    local unit scope
+    unset SYSTEMD_OFFLINE
+    for unit in $(dpkg -L "$@" 2>/dev/null | grep -E '^(/usr)?/lib/systemd/(system|user)/[^/]+$'); do
+        if [[ $unit == */user/* ]]; then scope=--global; else scope=--system; fi
+        [[ -L $unit || $(systemctl $scope is-enabled "${unit##*/}" 2>/dev/null) != enabled ]] ||
+            systemctl $scope --quiet disable "${unit##*/}"
+    done
+}
+
+((${#packages[@]})) && ((EUID == 0)) && command -v apt-get >/dev/null || exit 0
+fail() { echo "tests: could not install ${packages[*]}" >&2; exit 1; }
+echo "tests: installing ${packages[*]}" >&2
+# With SYSTEMD_OFFLINE, systemctl ignores a package's request to start, stop or restart a unit.
+export DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 NEEDRESTART_SUSPEND=1
+apt update || fail
+use_names_of_this_system
+install=(install -y --no-install-recommends --no-upgrade --no-remove "${packages[@]}")
+# The line of an upgrade has the old version before the parenthesis.
+mapfile -t new < <(LC_ALL=C apt-get --simulate "${install[@]}" | sed -nE 's/^Inst (\S+) \(.*/\1/p')
+! command -v systemctl >/dev/null || trap 'disable_units_of "${new[@]}"' EXIT
+# After a signal, the units are disabled only when apt has ended.
+trap fail INT TERM HUP
+apt "${install[@]}" || fail

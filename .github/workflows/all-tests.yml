@@ -1,4 +1,4 @@
-# The tests that take too long for each change. This has never run: see deploy/README.md.
+# Each suite of tests/lanes.txt, on a machine of its own. This has never run: see deploy/README.md.
 name: All tests
 on:
   schedule:
@@ -7,9 +7,14 @@ on:
 permissions:
   contents: read
 jobs:
-  all:
+  suite:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [ci, builds, mutants, clusters, versions, nodes, sid]
+    continue-on-error: ${{ matrix.suite == 'sid' }} # Debian sid changes every day.
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
@@ -19,9 +24,9 @@ jobs:
           global-json-file: global.json
       - run: sudo --preserve-env=GITHUB_ACTIONS .github/prepare-runner.sh
       # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
-      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash tests/run.sh --all
-      - if: failure()
+      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash tests/run.sh ${{ matrix.suite }}
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v6
         with:
-          name: tests
+          name: tests-${{ matrix.suite }}
           path: artifacts/tests

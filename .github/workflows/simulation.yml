@@ -17,4 +17,3 @@ jobs:
           global-json-file: global.json
       # Each run has seeds of its own. The log of a failure has the command that replays it.
       - run: tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000
-      - run: dotnet test tests/Quorum.Managed.Simulation.Tests -c Release --filter FullyQualifiedName~PlantedFaultTests

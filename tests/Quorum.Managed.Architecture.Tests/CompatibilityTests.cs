@@ -9,6 +9,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// commit, a program that was written for it, the reference assemblies of its libraries, and the samples as they were.
 /// </summary>
 [Parallelizable]
+[Category(Lane.Slow)]
 public sealed class CompatibilityTests
 {
     private static readonly string Old = Path.Combine(Repository.Root, "tests/compatibility");

@@ -12,6 +12,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// which runs.
 /// </summary>
 [Parallelizable]
+[Category(Lane.Slow)]
 public sealed class PackageTests
 {
     private const string Consumer =

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Architecture.Tests;
 /// first service, as its guide says.
 /// </summary>
 [Parallelizable]
+[Category(Lane.Slow)]
 public sealed class SampleCopyTests
 {
     private const string Guide = "docs/getting-started.md";

@@ -6,6 +6,7 @@ public sealed class SeedTests
     private const int Seeds = 150;
 
     [Test]
+    [Category(Lane.Slow)]
     public void Fixed_seeds_break_no_promise()
     {
         using Campaign campaign = new();

@@ -10,7 +10,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// in ten seconds with many. A single wake-up per connection would show.
 /// </summary>
 [NonParallelizable]
-[Category(Lane.Rare)]
+[Category(Lane.Rare), Category(Lane.MoreSockets)]
 [NotWith(Surroundings.OtherReleases, "It measures the client while the daemon sends nothing.")]
 public sealed class IdleTests : CorosyncFixture
 {

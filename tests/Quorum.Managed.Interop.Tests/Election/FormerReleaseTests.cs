@@ -6,7 +6,7 @@ namespace Quorum.Managed.Interop.Tests;
 /// The same programs with the former release and with this one, through the same faults: the short form of
 /// tests/compatibility/faults/compare.py, or all of it with QUORUM_LONG=1.
 /// </summary>
-[Category(Lane.Leaders), Category(Lane.Rare)]
+[Category(Lane.FormerRelease), Category(Lane.Rare)]
 [NotWith(Surroundings.OtherReleases, "It compares two releases of this library on one corosync.")]
 public sealed class FormerReleaseTests : CorosyncFixture
 {
