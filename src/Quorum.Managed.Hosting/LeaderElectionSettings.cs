@@ -16,8 +16,8 @@ public sealed class LeaderElectionSettings
 
     /// <summary>
     /// Defaults to <see langword="null"/>: corosync's consensus timeout. How long an elected leader keeps its term
-    /// while it hears nothing from the cluster. Read <see cref="LeaderElectionOptions.LeaseDuration"/> before you lower
-    /// or remove it.
+    /// while it hears nothing from the cluster. Set or change it only while all nodes are members. See
+    /// <see cref="LeaderElectionOptions.LeaseDuration"/>.
     /// </summary>
     public TimeSpan? LeaseDuration { get; set; }
 

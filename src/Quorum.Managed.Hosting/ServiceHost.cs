@@ -1,18 +1,14 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
 
 // What a service needs of its host. Watchers: the host's monitors and elections.
 internal sealed record ServiceHost(
-    IHostApplicationLifetime Lifetime, HostOptions Options, WatcherService[] Watchers, ILogger Logger)
+    IHostApplicationLifetime Lifetime, HostOptionsReader Options, WatcherService[] Watchers, ILogger Logger)
 {
     public static readonly TimeSpan DefaultExitDelay = TimeSpan.FromSeconds(1);
-
-    public bool IgnoresFailures =>
-        Options.BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.Ignore;
 
     public static void CheckExitDelay(TimeSpan delay)
     {
@@ -31,7 +27,7 @@ internal sealed record ServiceHost(
         {
             service.Work.Host = new ServiceHost(
                 services.GetRequiredService<IHostApplicationLifetime>(),
-                services.GetRequiredService<IOptions<HostOptions>>().Value,
+                new HostOptionsReader(services),
                 watchers,
                 services.GetRequiredService<ILoggerFactory>().CreateLogger(service.GetType()));
         }

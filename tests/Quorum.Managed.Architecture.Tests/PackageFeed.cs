@@ -35,6 +35,10 @@ public static partial class PackageFeed
     /// <summary>The folder of the packages.</summary>
     public static string Packages => Path.Combine(Folder, "packages");
 
+    /// <summary>The folder of the packages that this build has restored.</summary>
+    public static string Restored { get; } = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
+
     [OneTimeTearDown]
     public static void Delete()
     {
@@ -56,7 +60,7 @@ public static partial class PackageFeed
     public static Task PackAsync() => Packing.Value;
 
     /// <summary>
-    /// Lets the projects of a folder take the packages of this build, as the README says: by deploy/nuget.config and a
+    /// Lets the projects of a folder take the packages of this build, by deploy/nuget.config and a
     /// folder beside it. All others come from where this build got them.
     /// </summary>
     public static Task WriteSourcesAsync(string folder)
@@ -65,6 +69,36 @@ public static partial class PackageFeed
         string mapped = Read("deploy/nuget.config").Replace(
             "  </packageSourceMapping>", _mapping + "  </packageSourceMapping>", StringComparison.Ordinal);
         return File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), mapped);
+    }
+
+    /// <summary>An item for a project file. Without a version, it names a package of this build.</summary>
+    public static string Reference(string id, string? version = null) =>
+        $"""<PackageReference Include="{id}" Version="{version ?? Build.Version}" />""";
+
+    /// <summary>Writes a project with these items, and returns its folder. Without a program it is a library.</summary>
+    public static async Task<string> WriteProjectAsync(
+        string name, string? program, string items, bool warningsAreErrors = false)
+    {
+        await PackAsync();
+        string project = Directory.CreateDirectory(Path.Combine(Folder, name)).FullName;
+        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), program);
+        await WriteSourcesAsync(project);
+        await File.WriteAllTextAsync(
+            Path.Combine(project, name + ".csproj"),
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>{(program is null ? "Library" : "Exe")}</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <RunAnalyzers>true</RunAnalyzers>
+                <TreatWarningsAsErrors>{warningsAreErrors}</TreatWarningsAsErrors>
+              </PropertyGroup>
+              <ItemGroup>{items}</ItemGroup>
+            </Project>
+            """);
+        return project;
     }
 
     /// <summary>Builds the project of a folder into its folder <c>out</c>, and returns what the build says.</summary>
@@ -86,16 +120,14 @@ public static partial class PackageFeed
     /// <summary>Runs a command to its end.</summary>
     public static async Task<CommandResult> EndAsync(params string[] command)
     {
-        string global = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
         // The packages of this build go into a cache of these tests; all others are read where they are.
         KeyValuePair<string, string>[] cache =
         [
             new("NUGET_PACKAGES", Path.Combine(Folder, "cache")),
-            new("NUGET_FALLBACK_PACKAGES", global),
+            new("NUGET_FALLBACK_PACKAGES", Restored),
         ];
         KeyValuePair<string, string>[] environment =
-            [new("MSBUILDDISABLENODEREUSE", "1"), .. command[1] == "pack" ? [] : cache];
+            [new("MSBUILDDISABLENODEREUSE", "1"), .. command is [_, "pack", ..] ? [] : cache];
         await using NodeProcess process = NodeProcess.Start(command, environment, keepOutput: true);
         return await process.WaitAsync(Wait.BuildBound);
     }
