@@ -55,6 +55,12 @@ public sealed class BoundOptionsTests
         Assert.That(unset with { Grace = unset.Grace }, Is.EqualTo(given));
     }
 
+    [TestCase("Strict=true")]
+    [TestCase("Restart=false")]
+    [TestCase("Grace=00:00:01")]
+    public void Code_of_the_manual_for_Native_AOT_gives_what_the_binder_gives(string key) =>
+        Assert.That(Pages.SettingsPages.ReadEachKey(Read(key)), Is.EqualTo(Read(key).Get<RunWhileQuorateOptions>()));
+
     private static bool IsOptions(Type type) => type.Name.EndsWith("Options", StringComparison.Ordinal);
 
     private static IConfigurationRoot Read(params string[] keys) =>
