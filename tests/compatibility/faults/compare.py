@@ -28,7 +28,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-FORMER = '6101fd34'  # 0.5.0
+FORMER = '824d4217'  # 0.6.0
 TRIES = 3
 PATIENCE = 120
 
