@@ -1,6 +1,8 @@
 # With the host's network and /dev/shm. Use it where pods may use the host's network. It works with both of
 # corosync's transports. One pod on each corosync node shows that node's quorum to the cluster's tools:
-#   kubectl get pods -l app=quorum -o wide        READY 1/1: the node is quorate
+#   kubectl get pods -l app=quorum -o wide        READY 1/1: the node was quorate at its last report
+# A node that is also cut off from the API server cannot report the failure, so its pod stays ready until Kubernetes
+# misses the node.
 # The probe is a readiness probe. A liveness probe would restart the pod, which cannot bring quorum back and adds load
 # where the cluster is in trouble.
 # hostUsers: false cannot be added: Kubernetes refuses that together with hostNetwork. A namespace with pod security
