@@ -1,6 +1,8 @@
 // A script for an operator or a scheduled job: dotnet fsi quorum.fsx [ENDPOINT]. Ends with 0 when this node is quorate,
-// with 1 when it is not, and with 2 when that is not known.
-#r "nuget: Quorum.Managed, 0.7.0"
+// with 1 when it is not, and with 2 when that is not known. README.md says how to fill the folder bin.
+#r "bin/Quorum.Managed.Protocol.dll"
+#r "bin/Quorum.Managed.Ipc.dll"
+#r "bin/Quorum.Managed.dll"
 
 open System
 open Quorum.Managed

@@ -132,13 +132,14 @@ public sealed class PackageTests
 
     [Test]
     [Category(Lane.Rare)]
-    public async Task Script_sample_takes_the_package_and_answers_by_its_exit_code()
+    public async Task Script_sample_takes_the_published_library_and_answers_by_its_exit_code()
     {
-        string script = Path.Combine(PackageFeed.Folder, "quorum.fsx");
-        await File.WriteAllTextAsync(
-            script,
-            $"#i \"nuget: {PackageFeed.Packages}\"\n"
-                + await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples/Script/quorum.fsx")));
+        string folder = Path.Combine(PackageFeed.Folder, "script");
+        await PackageFeed.RunAsync(
+            "dotnet", "publish", Path.Combine(Repository.Root, "src/Quorum.Managed"), "-c", Build.Configuration,
+            "--no-build", "-o", Path.Combine(folder, "bin"));
+        string script = Path.Combine(folder, "quorum.fsx");
+        File.Copy(Path.Combine(Repository.Root, "samples/Script/quorum.fsx"), script);
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         string output = await PackageFeed.RunAsync("dotnet", "fsi", script, simulator.Endpoint);
         Assert.That(output, Does.Contain("quorate"));
@@ -261,31 +262,14 @@ public sealed class PackageTests
         return text[start..text.IndexOf(to, start, StringComparison.Ordinal)];
     }
 
-    private static async Task<string> WriteProjectAsync(string name, string program, bool warningsAreErrors)
-    {
-        string project = Directory.CreateDirectory(Path.Combine(PackageFeed.Folder, name)).FullName;
-        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), program);
-        await PackageFeed.WriteSourcesAsync(project);
-        await File.WriteAllTextAsync(
-            Path.Combine(project, name + ".csproj"),
-            $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
-                <ImplicitUsings>enable</ImplicitUsings>
-                <Nullable>enable</Nullable>
-                <TreatWarningsAsErrors>{warningsAreErrors}</TreatWarningsAsErrors>
-              </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="Quorum.Managed.Hosting" Version="{Build.Version}" />
-                <PackageReference Include="Quorum.Managed.Testing" Version="{Build.Version}" />
-                <!-- An older patch than the newest: a package that asked for a newer one would fail here (NU1605). -->
-                <PackageReference Include="Microsoft.Extensions.Hosting.Abstractions" Version="10.0.12" />
-                <PackageReference Include="Microsoft.Extensions.Logging" Version="10.0.12" />
-              </ItemGroup>
-            </Project>
-            """);
-        return project;
-    }
+    // With an older patch than the newest: a package that asked for a newer one would fail here (NU1605).
+    private static Task<string> WriteProjectAsync(string name, string program, bool warningsAreErrors) =>
+        PackageFeed.WriteProjectAsync(
+            name,
+            program,
+            PackageFeed.Reference("Quorum.Managed.Hosting")
+                + PackageFeed.Reference("Quorum.Managed.Testing")
+                + PackageFeed.Reference("Microsoft.Extensions.Hosting.Abstractions", "10.0.12")
+                + PackageFeed.Reference("Microsoft.Extensions.Logging", "10.0.12"),
+            warningsAreErrors);
 }

@@ -63,8 +63,16 @@ public sealed partial class SourceTests
                 .SelectMany(static path => File.ReadLines(Path.Combine(Repository.Root, path)))
                 .Where(static line => ToolInstall().IsMatch(line)),
         ];
-        Assert.That(lines, Is.Not.Empty.And.All.Match("--(add-)?source "));
+        Assert.That(lines, Is.Not.Empty.And.All.Match("--source "));
     }
+
+    // F# Interactive ignores the mapping, and so does "dotnet add package" when it looks for the newest version.
+    [Test]
+    public void Pages_and_scripts_do_not_search_all_feeds_for_our_packages() =>
+        Assert.That(
+            TrackedFiles().Where(static path => Path.GetExtension(path) is ".md" or ".fsx" or ".csx" or ".sh")
+                .SelectMany(static path => File.ReadLines(Path.Combine(Repository.Root, path))),
+            Has.None.Match(@"nuget: *Quorum\.Managed|(add package|package add) Quorum\.Managed(?!.*--version)"));
 
     private static string[] TrackedFiles()
     {

@@ -1,0 +1,45 @@
+// Adds the feed FOLDER/quorum-packages to FOLDER/nuget.config, and maps our package names to that feed alone. Once any
+// feed has a mapping, NuGet ignores the feeds that have none. So the first mapping must also name all other feeds.
+using System.Xml;
+using System.Xml.Linq;
+using AddFeed;
+using NuGet.Configuration;
+
+const string Feed = "quorum-packages";
+string folder = Path.GetFullPath(args[0]);
+string packages = Path.Combine(folder, Feed);
+try
+{
+    ProjectFeeds feeds = new(folder);
+    ConfigFile file = new(folder);
+    if (!feeds.HasSharedMapping)
+    {
+        feeds.RefuseFeedsOfProjectFiles();
+        file.Append(
+            file.Section("packageSourceMapping"),
+            new XComment(" NuGet uses only the feeds that are named here. If you add a feed, add it here too. "));
+        foreach ((string name, IEnumerable<string> patterns) in feeds.PatternsInUse())
+        {
+            file.Map(name, patterns);
+        }
+    }
+
+    string key = feeds.NameOf(packages) ?? Feed;
+    file.AddSource(key, Feed);
+    file.Map(key, ["Quorum.Managed", "Quorum.Managed.*"]);
+
+    // The folder comes first, because a restore fails if a feed is missing.
+    _ = Directory.CreateDirectory(packages);
+    File.WriteAllText(
+        Path.Combine(packages, ".gitignore"), "# Other clones need these packages to restore.\n!*.nupkg\n");
+    file.Save();
+    Console.WriteLine($"{file.Location} takes Quorum.Managed only from {Feed}.");
+    Console.WriteLine("If you add a feed later, or another machine has more, add them to its packageSourceMapping.");
+    return 0;
+}
+catch (Exception e)
+    when (e is NuGetConfigurationException or XmlException or IOException or UnauthorizedAccessException)
+{
+    Console.Error.WriteLine($"add-feed: {e.Message}");
+    return 1;
+}
