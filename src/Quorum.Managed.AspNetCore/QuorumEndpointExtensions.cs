@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
@@ -61,7 +60,6 @@ public static partial class QuorumEndpointExtensions
         return builder;
     }
 
-    [SuppressMessage("Reliability", "CA2025", Justification = "The finally block awaits the cancellation.")]
     private static async Task ServeWithQuorumAsync(
         HttpContext context, RequestDelegate next, RequireQuorumOptions options)
     {
@@ -83,13 +81,13 @@ public static partial class QuorumEndpointExtensions
             return;
         }
 
+        // The thread that reports the loss runs the callbacks of all requests. A thread for each request would take
+        // seconds on a busy machine, and the thread pool may be starved by requests that hang in the partition.
         CancellationToken aborted = context.RequestAborted;
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        Task cancelling = Task.CompletedTask;
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted, lost);
         context.RequestAborted = either.Token;
         try
         {
-            using CancellationTokenRegistration link = lost.UnsafeRegister(_ => cancelling = CancelAsync(either), null);
             await next(context).ConfigureAwait(false);
         }
         catch (Exception e) when (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
@@ -103,32 +101,11 @@ public static partial class QuorumEndpointExtensions
         finally
         {
             context.RequestAborted = aborted;
-            await cancelling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (cancelling.Exception is { } failure)
-            {
-                Logger(context).CancelledRequestFailed(failure, context.GetEndpoint()?.DisplayName);
-            }
         }
 
         if (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
         {
             await EndAsync(context, monitor, options).ConfigureAwait(false);
-        }
-    }
-
-    // A request's callbacks can block, as when a driver cancels a query over the network that has just failed. They get
-    // a thread of their own, so that they hold up no other request and do not wait for a starved pool.
-    private static Task CancelAsync(CancellationTokenSource request)
-    {
-        try
-        {
-            return Task.Factory.StartNew(
-                request.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        catch (TaskSchedulerException)
-        {
-            // There is no thread to be had.
-            return request.CancelAsync();
         }
     }
 

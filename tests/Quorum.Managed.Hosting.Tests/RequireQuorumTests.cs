@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
@@ -162,29 +163,33 @@ public sealed class RequireQuorumTests
             _ = ((IEndpointRouteBuilder)app).DataSources.SelectMany(static source => source.Endpoints).ToArray());
     }
 
+    // Callbacks run newest first, so the program's own emergency stop comes after all requests.
     [Test]
-    public async Task Request_whose_cancellation_blocks_does_not_keep_another_from_hearing_of_the_loss()
+    public async Task Loss_cancels_all_open_requests_without_waiting_for_another_thread()
     {
+        const int Requests = 50;
         using FakeQuorumMonitor monitor = new();
         monitor.SetQuorate();
-        using CountdownEvent running = new(2);
-        using Barrier bothHeard = new(2);
-        int heardTogether = 0;
-        await using WebApplication app = await StartAsync(monitor, app => app.MapGet("/", async (HttpContext context) =>
+        using CountdownEvent open = new(Requests);
+        ConcurrentQueue<Thread> cancelledBy = [];
+        TaskCompletionSource<int> cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = monitor.QuorumLost.Register(() => cancelled.SetResult(cancelledBy.Count(Thread.CurrentThread.Equals)));
+        await using WebApplication app = await StartAsync(monitor, app => app.MapGet("/", (HttpContext context) =>
         {
-            TaskCompletionSource<bool> heard = new();
-            _ = context.RequestAborted.Register(() => heard.SetResult(bothHeard.SignalAndWait(Wait.Bound)));
-            running.Signal();
-            Interlocked.Add(ref heardTogether, await heard.Task ? 1 : 0);
+            Task waiting = Task.Delay(Timeout.Infinite, context.RequestAborted);
+            _ = context.RequestAborted.Register(() => cancelledBy.Enqueue(Thread.CurrentThread));
+            open.Signal();
+            return waiting;
         }).RequireQuorum());
         using HttpClient client = ClientOf(app);
-        Task<HttpResponseMessage[]> answers = Task.WhenAll(GetAsync(client, "/"), GetAsync(client, "/"));
-        await Wait.UntilAsync(() => running.IsSet, "both requests");
+        Task<HttpResponseMessage[]> answers =
+            Task.WhenAll(Enumerable.Range(0, Requests).Select(_ => GetAsync(client, "/")));
+        await Wait.UntilAsync(() => open.IsSet, "all requests");
 
         monitor.SetInquorate();
 
         Array.ForEach(await answers, static answer => answer.Dispose());
-        Assert.That(heardTogether, Is.EqualTo(2));
+        Assert.That(await Wait.ForAsync(cancelled.Task), Is.EqualTo(Requests));
     }
 
     [TestCase(0)]
