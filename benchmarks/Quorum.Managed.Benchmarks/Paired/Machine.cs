@@ -11,8 +11,9 @@ internal sealed partial record Machine(IReadOnlyList<(string Name, string Value)
 {
     // The main facts, which stand below each table of the pages.
     public string Sentence =>
-        $"Measured on {this["date"][..10]} at commit {this["commit"]}: {this["processor"]}, {this[".NET"]}, "
-        + $"corosync {this["corosync"]}. A system call takes {this["a system call"]} there.";
+        $"Measured on {this["date"][..10]} with version {this["version"]} (commit {this["commit"]}): "
+        + $"{this["processor"]}, {this[".NET"]}, corosync {this["corosync"]}. "
+        + $"A system call takes {this["a system call"]} there.";
 
     private string this[string name] => Facts.First(fact => fact.Name == name).Value;
 
