@@ -34,7 +34,11 @@ jobs:
         id: nuget
         with:
           user: ${{ vars.NUGET_USER }}
-      # The files of the tag, which an earlier run may have built.
-      - run: dotnet nuget push 'artifacts/published/*.nupkg' --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
+      # The files of the tag, which an earlier run may have built. The symbols have their own push, because
+      # --skip-duplicate also skips the symbols of a package that is already there.
+      - run: |
+          feed=(--source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate)
+          dotnet nuget push 'artifacts/published/*.nupkg' "${feed[@]}" --no-symbols
+          dotnet nuget push 'artifacts/published/*.snupkg' "${feed[@]}"
         env:
           KEY: ${{ steps.nuget.outputs.NUGET_API_KEY }}
