@@ -92,7 +92,15 @@ def test_elected_leader_finishes_in_each_step(cluster):
 def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
     cluster.boot(5)
     # No wait of a test lasts as long as this lease.
-    hand_over_in_each_step(Program(cluster, UNIT, stop_time=3).enable(options("--lease-duration 10m")))
+    program = Program(cluster, UNIT, stop_time=3).enable(options("--lease-duration 10m"))
+    hand_over_in_each_step(program)
+
+    # In the end, each candidate has started while a node was missing.
+    missing = cluster.nodes.pop()
+    missing.machine("shutdown")
+    for name, step in [*STEPS.items()] * 2:
+        with program.handover(f"{name} without {missing}") as node:
+            step(node)
 
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
@@ -125,6 +133,17 @@ def test_crash_of_corosync_ends_the_program_and_leaves_the_unit_running(cluster)
         assert program.leader() is not node
         assert not node.succeeds("pgrep -x billing")
         node.run("systemctl start corosync")
+
+
+def test_program_finishes_before_all_nodes_shut_down_and_runs_again_when_they_boot(cluster):
+    cluster.boot()
+    program = Program(cluster, UNIT, stop_time=3).enable(options("--lease-duration 45s"))
+    with program.handover("shutdown of all nodes") as leader:
+        for node in [*cluster.other_than(leader), leader]:
+            node.run(f"systemctl stop {UNIT}")
+        for verb in ("shutdown", "boot"):
+            for node in cluster.nodes:
+                node.machine(verb)
 
 
 def test_corosync_waits_for_the_whole_stop_grace_and_no_longer(cluster):

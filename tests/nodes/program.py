@@ -19,7 +19,7 @@ while :; do sleep infinity & wait; done
 class Program:
     # The default is longer than any time that a program has after a fault.
     def __init__(self, cluster, unit, stop_time=10, ready=""):
-        self.cluster, self.unit = cluster, unit
+        self.cluster, self.nodes, self.unit = cluster, [*cluster.nodes], unit
         name = unit.split("@")[1]
         self.log = cluster.shared / f"{name}.log"
         self.log.touch()
@@ -34,7 +34,7 @@ class Program:
         return self
 
     def events(self):
-        return [Event(float(time), self.cluster.nodes[int(number) - 1], what, int(token))
+        return [Event(float(time), self.nodes[int(number) - 1], what, int(token))
                 for time, number, what, token in map(str.split, self.log.read_text().splitlines())]
 
     def history(self, node):
