@@ -168,7 +168,7 @@ record() { # LANE PROBLEM
             if (script && !own && !problem) passed = 1
             if (passed + failed + skipped == 0 && !problem) problem = "has no test"
             if (problem) details = details "  FAILED: " lane " " problem "\n"
-            if (problem ~ /: see / && (script || !failed))
+            if (problem ~ /: see / && !failed)
                 for (i = 1; i <= 15; i++) details = details last[(lines + i) % 15]
             if (problem && !failed) failed = 1
             printf "%-26s %5d passed %3d failed %4d skipped %5d s\n%s", lane, passed, failed, skipped, seconds, details
