@@ -71,7 +71,11 @@ public sealed class ExecExitCodeTests : ExecFixture
     [Test]
     public async Task Timeout_on_a_quorate_node_does_not_call_it_not_quorate()
     {
-        Simulator.SetKey("nodelist.node.0.nodeid", Protocol.CmapValue.Of("unreadable"));
+        for (int node = 0; node < Simulator.Cluster.Nodes.Count; node++)
+        {
+            Simulator.SetKey($"nodelist.node.{node}.nodeid", Protocol.CmapValue.Of("unreadable"));
+        }
+
         CommandResult result = await RunAsync(Words(["--timeout", "1s"], "true"));
 
         // On a busy machine exec may have no answer yet, or may look so late that it starts the command.
