@@ -19,6 +19,13 @@ internal sealed partial class Checker
         && shorter.Client.Process.LeaseDuration < leader.Client.Process.LeaseDuration
         && !leader.Met.Contains(shorter) && !shorter.Client.LeadersHeard.Contains(leader);
 
+    // While all processes run. A duration costs time only while a node is missing. The last leader gets half a second,
+    // and an attempt that fails one.
+    private TimeSpan TimeToElect(Ring ring) => TimeSpan.FromSeconds(2)
+        + (ring.Members == Cluster.Configuration.All || world.Setup.LongestDuration < Hold
+            ? Hold
+            : world.Setup.LongestDuration);
+
     // The latest end of the lease on which this client's work rests. isRelied: its work has a grace before that end.
     private Moment LeaseEnds(Client client, bool isRelied = false) => !client.IsElection
         ? QuorumLeaseEnds(client, isRelied)

@@ -28,10 +28,6 @@ internal sealed partial class Checker
     // Whether the last look found nothing missing.
     public bool IsWell { get; private set; }
 
-    // A leader that hangs keeps the lead for 5 s, or for its lease duration. The last leader gets half a second, and an
-    // attempt that fails one.
-    private TimeSpan TimeToElect => TimeSpan.FromSeconds(Math.Max(world.Setup.LongestDuration.TotalSeconds, 5) + 2);
-
     // A program starts or ends, or its work does, now or in this time.
     public void NoteChange(TimeSpan time = default) =>
         (_changedAt, IsWell) = (Moment.Later(_changedAt, Now + time), false);
@@ -265,12 +261,13 @@ internal sealed partial class Checker
         if (Leader is not { } leader)
         {
             Client client = process.ElectionClient;
+            TimeSpan limit = TimeToElect(daemon!.Totem.Ring);
             Require(
                 world.Setup.PacemakerStart is not null || client.Steady is not (_, var leasedSince)
-                    || client.Candidate is not { Group: not null } candidate || Now - leasedSince < TimeToElect
-                    || Now - candidate.JoinAskedAt < TimeToElect
+                    || client.Candidate is not { Group: not null } candidate || Now - leasedSince < limit
+                    || Now - candidate.JoinAskedAt < limit
                     || world.Processes.Exists(static one => one.ResignedAt > Now - Slack)
-                    || daemon!.Totem.Ring.WholeAt - Moment.Later(quietSince, QuietSince(client)) < TimeToElect,
+                    || daemon.Totem.Ring.WholeAt - Moment.Later(quietSince, QuietSince(client)) < limit,
                 $"{process} has had a lease for {Now - client.Steady?.Since}, and nobody leads");
             return " finds no leader";
         }

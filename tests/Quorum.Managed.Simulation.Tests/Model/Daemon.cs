@@ -286,6 +286,7 @@ internal sealed class Daemon
         IsListening |= Votes.Ring is null;
         if (Scheduler.Now - _synchronisesSince > TimeSpan.FromSeconds(0.4))
         {
+            Story.Tell($"{Node} has held its answers for {Story.Of(Scheduler.Now - _synchronisesSince)}");
             Node.Falter(default);
         }
 

@@ -58,11 +58,10 @@ public sealed class ElectionRuleTests
     }
 
     [Test]
-    public void Leader_that_left_for_an_unknown_reason_is_waited_for_as_one_whose_node_was_lost()
+    public void Leader_that_left_for_an_unknown_reason_is_waited_for_as_one_that_hangs()
     {
-        TimeSpan lost = TimeToFollow(CpgReason.NodeDown);
-        Assert.That(lost, Is.GreaterThan(TimeToFollow(CpgReason.ProcessDown)), "this tells the reasons apart");
-        Assert.That(TimeToFollow((CpgReason)99), Is.EqualTo(lost));
+        Assert.That(TimeToFollow(CpgReason.ProcessDown), Is.LessThan(ElectionRule.Hold), "it tells the reasons apart");
+        Assert.That(TimeToFollow((CpgReason)99), Is.GreaterThan(ElectionRule.Hold));
     }
 
     // How long the next process waits after the leader has left.

@@ -116,6 +116,37 @@ public sealed class LeaseDurationTests
         Assert.That(6 + UntilLeading(), Is.InRange(longest, longest + 1));
     }
 
+    [TestCase("has ended", 2)]
+    [TestCase("is idle", 2)]
+    [TestCase("is suspended", 45)]
+    public void Duration_is_waited_for_after_the_return_of_a_node_only_if_its_leader_is_silent(string leader, int waits)
+    {
+        Join(45);
+        Meet(Third, 45, ElectionWord.Lead);
+        Leave(Third, CpgReason.NodeDown);
+        Form(Two);
+        _now += TimeSpan.FromSeconds(3);
+        if (leader != "has ended")
+        {
+            Meet(Third with { Reason = CpgReason.NodeUp }, leader == "is idle" ? 45 : null);
+        }
+
+        Form(LeaseScene.All);
+        Assert.That(UntilLeading(), Is.InRange(waits, waits + 1));
+    }
+
+    // The others never see a ring without that node. The leader's last writes can still be under way.
+    [Test]
+    public void Leader_whose_corosync_has_restarted_at_once_is_waited_for_as_one_that_has_died()
+    {
+        Join(45);
+        _now += TimeSpan.FromSeconds(10);
+        Meet(Third, 45, ElectionWord.Lead);
+        Leave(Third, CpgReason.NodeDown);
+        Form(LeaseScene.All);
+        Assert.That(UntilLeading(), Is.InRange(2, 3));
+    }
+
     // The leader may have come back and renewed its lease in a later ring, of which this process has not heard.
     [Test]
     public void Candidate_whose_ring_breaks_just_before_the_end_of_its_wait_does_not_lead()

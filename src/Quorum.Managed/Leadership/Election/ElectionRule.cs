@@ -144,8 +144,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         _isRingLed = false;
         _returned = 0;
 
-        // The change can have lost the message that told the others this process's duration.
-        _mustSend |= durations.Own > TimeSpan.Zero;
+        // The change can have lost the message that told the others this process's duration, or that it does not lead.
+        _mustSend |= durations.Longest > TimeSpan.Zero;
     }
 
     public void GroupChanged(CpgGroupChanged change, CpgMember self, Moment now)
@@ -364,9 +364,14 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
             return;
         }
 
-        // With its node gone the process may be alive, and so it may be for a reason that only a newer corosync knows.
-        Moment ended = now + Longest + Margin;
-        until = member.Reason != CpgReason.ProcessDown || until < ended ? until : ended;
+        // A process that is lost with its node may be alive. But MayBeginWith waits for it while the node is away, and
+        // corosync reports it as a member again before it reports the node's return. Nothing of that kind is known
+        // about a reason that only a newer corosync has.
+        if (member.Reason is CpgReason.ProcessDown or CpgReason.NodeDown)
+        {
+            until = Moment.Earlier(until, now + Longest + Margin);
+        }
+
         _gone[member.NodeId] = _gone.TryGetValue(member.NodeId, out Moment before) && before > until ? before : until;
     }
 
