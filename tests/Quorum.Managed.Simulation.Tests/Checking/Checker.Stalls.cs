@@ -59,9 +59,13 @@ internal sealed partial class Checker
 
         (Timing timing, Moment entered) = (world.Setup.Longest, daemon.Totem.EnteredAt);
         Moment forgotten = woke + timing.Exclusion + TimeSpan.FromSeconds(1.2);
-        bool hasLaterRing = entered > Moment.Later(woke, client.Process.WellSince) + NoticedStall
+
+        // docs/guarantees.md: a monitor that waits for an answer cannot tell whether a ring came after the stall.
+        QuorumMonitorOptions options = client.Published!.Value.Options;
+        TimeSpan uncertain = daemon.WokeSynchronising ? WithDrift(options.MaxStaleness) : NoticedStall;
+        bool hasLaterRing = entered > Moment.Later(woke + uncertain, client.Process.WellSince + NoticedStall)
             && client.Tracker!.TrackedAt < entered
-            && client.Published!.Value.Options.Connection.Model == QuorumModel.V1;
+            && options.Connection.Model == QuorumModel.V1;
         return client.Tracker!.TrackedAt > forgotten ? TimeSpan.FromSeconds(0.3)
             : (hasLaterRing || since > forgotten ? TimeSpan.Zero : forgotten - since)
                 + timing.Hold + TimeSpan.FromSeconds(1);

@@ -88,9 +88,11 @@ internal sealed class Setup
     // Zero if no process has one.
     public TimeSpan LongestDuration { get; }
 
-    // A LeaseDuration that outlasts one fault of another node, with the longest grace.
+    // A LeaseDuration that outlasts one fault of another node, with the longest grace. docs/timing.md: "A quorum device
+    // adds the time that it takes to vote."
     public TimeSpan LongEnough => TimeSpan.FromSeconds(
-        Math.Ceiling((Longest.Token + (Longest.Consensus * 2) + (Longest.Retransmit * 1.5)).TotalSeconds + 2));
+        Math.Ceiling((Longest.Token + (Longest.Consensus * 2) + (Longest.Retransmit * 1.5)).TotalSeconds + 2)
+        + (Configuration.Option == VoteOption.Device ? VoteQuorum.LongestVoteSeconds : 0));
 
     public bool HasHosts { get; }
 

@@ -105,6 +105,9 @@ internal sealed class Daemon
     // The last one that it records.
     public (Moment WokeAt, TimeSpan Length)? LastStall { get; private set; }
 
+    // Whether it went on holding back its answers after that stall.
+    public bool WokeSynchronising { get; private set; }
+
     // The end of its last stall or synchronisation.
     public Moment ServesSince { get; private set; }
 
@@ -309,7 +312,7 @@ internal sealed class Daemon
         TimeSpan token = Node.Timing.Token;
         if (!_isSuspended && !Node.Cluster.Configuration.IsOld && stall > token * Chance.Between(0.47, 0.8))
         {
-            (LastStall, HasForgottenStall) = ((Scheduler.Now, stall), false);
+            (LastStall, HasForgottenStall, WokeSynchronising) = ((Scheduler.Now, stall), false, IsSynchronising);
             Scheduler.After(busy, () => _recordedStall = (Node.Machine.WallClock, stall));
         }
 

@@ -3,6 +3,9 @@ namespace Quorum.Managed.Simulation.Tests;
 // Whether a daemon is quorate: protocol-docs/daemon-behaviour.md, "Who is quorate".
 internal sealed class VoteQuorum(Daemon daemon)
 {
+    // The longest time that a quorum device takes to vote.
+    public const int LongestVoteSeconds = 5;
+
     private static readonly TimeSpan LastManWindow = TimeSpan.FromSeconds(3);
 
     private readonly Configuration _configuration = daemon.Node.Cluster.Configuration;
@@ -15,7 +18,7 @@ internal sealed class VoteQuorum(Daemon daemon)
 
     // A quorum device takes its time to vote when nodes have left.
     public TimeSpan TimeToSynchronise(NodeSet left) => _configuration.Option == VoteOption.Device && left.Count > 0
-        ? Chance.Seconds(0.6, Chance.Of(0.6, 5))
+        ? Chance.Seconds(0.6, Chance.Of(0.6, LongestVoteSeconds))
         : Chance.Milliseconds(5, Chance.Of(30, 150));
 
     public void RingEntered(NodeSet joined, NodeSet left)
