@@ -45,9 +45,11 @@ public sealed record RunWhileQuorateOptions
     /// </remarks>
     public bool Strict { get; init; }
 
+    // Whether the grace depends on the cluster's timeouts.
+    internal bool FitsGrace => Strict && _grace.Given is null;
+
     // leastLeft: what the lease has left just before it is renewed; null if that is not known.
-    internal TimeSpan GraceFor(TimeSpan? leastLeft) =>
-        _grace.Given ?? (Strict ? DefaultGrace.For(leastLeft, Grace) : Grace);
+    internal TimeSpan GraceFor(TimeSpan? leastLeft) => FitsGrace ? DefaultGrace.For(leastLeft, Grace) : Grace;
 
     internal void Validate(QuorumAssurance assurance)
     {

@@ -11,14 +11,14 @@ internal sealed class EndAlarm : IDisposable
 
     private readonly IActingPeriod _period;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _grace;
+    private readonly Func<TimeSpan> _grace;
     private readonly Action<Exception>? _unobservedError;
     [SuppressMessage(
         "Usage", "CA2213", Justification = "The thread that cancels it may still use it. It then owns nothing.")]
     private readonly CancellationTokenSource _due = new();
     private readonly IExpiryTimer _timer;
 
-    public EndAlarm(IActingPeriod period, TimeProvider time, TimeSpan grace, Action<Exception>? unobservedError)
+    public EndAlarm(IActingPeriod period, TimeProvider time, Func<TimeSpan> grace, Action<Exception>? unobservedError)
     {
         _period = period;
         _time = time;
@@ -34,7 +34,7 @@ internal sealed class EndAlarm : IDisposable
 
     private void Check()
     {
-        if (_period.RenewEnd() - _grace is { } due && _time.Now() is var now && now < due)
+        if (_period.RenewEnd() - _grace() is { } due && _time.Now() is var now && now < due)
         {
             due = due - now > LongestSleep ? now + LongestSleep : due;
             _timer.SetTo(due);

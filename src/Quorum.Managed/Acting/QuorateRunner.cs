@@ -33,8 +33,11 @@ internal sealed class QuorateRunner(
 
                 // The lease of a fake has no timeouts behind it, only its length.
                 TimeSpan grace = options.GraceFor(period.LeastLeft ?? (period.RenewEnd() - monitor.Time.Now()));
-                PeriodWork periodWork =
-                    new(work, grace, options.Strict, monitor.Time, unobservedError) { Owner = monitor };
+                PeriodWork periodWork = new(work, grace, options.Strict, monitor.Time, unobservedError)
+                {
+                    Owner = monitor,
+                    DefaultGraceFor = options.FitsGrace ? options.GraceFor : null,
+                };
                 if (await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false) is { } hasFinished
                     && (hasFinished || !options.Restart))
                 {

@@ -85,7 +85,7 @@ public sealed class LossOrderTests
         SuspendableTimeProvider time = new();
         Moment end = time.Now() + TimeSpan.FromHours(1);
         SharedTerm term = new("billing", new FakeTerm(1, end) { End = () => end });
-        using EndAlarm alarm = new(term, time, Second, null);
+        using EndAlarm alarm = new(term, time, static () => Second, null);
 
         end = time.Now() + (1.5 * Second);
         time.Advance(0.5 * Second);

@@ -61,6 +61,29 @@ public sealed class LeaderElectionTests
         Assert.That(tokens, Is.EqualTo(new ulong[] { 1, 2 }));
     }
 
+    [Test]
+    public async Task Default_grace_fits_after_a_reload_has_shortened_the_term([Values] bool hasWorkStarted)
+    {
+        SuspendableTimeProvider time = new();
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source) { Observes = false };
+        TimeSpan shorter = TimeSpan.FromSeconds(0.7);
+        FakeTerm term = _source.Give(token: 1, end: time.Now() + (hasWorkStarted ? TimeSpan.FromSeconds(2) : shorter));
+        term.LeastLeft = TimeSpan.FromSeconds(1.9);
+        TaskCompletionSource finish = new();
+        Task<bool> run = election.RunWhileLeaderAsync((_, _) => finish.Task, new() { Restart = false });
+        await Wait.UntilAsync(
+            () => hasWorkStarted ? election.Current is not null : time.IsArmed(TimeSpan.Zero, shorter), "the term");
+
+        term.LeastLeft = shorter;
+        term.End = () => time.Now() + shorter;
+        time.Advance(shorter);
+
+        await Wait.UntilAsync(
+            () => run.IsCompleted || time.IsArmed(TimeSpan.FromSeconds(0.1), shorter), "the next look at the end");
+        finish.SetResult();
+        Assert.That(await Wait.ForAsync(run), Is.True);
+    }
+
     // After a pause of the process, news of another leader can come before the alarm.
     [Test]
     public async Task Work_that_returns_after_news_of_the_election_that_came_after_its_term_has_not_finished(
