@@ -174,12 +174,45 @@ public sealed class LeaseDurationTests
     }
 
     [Test]
-    public void Only_a_duration_below_the_default_gets_a_warning_and_only_once([Values(0, 1, 15)] int own)
+    public void Only_a_duration_that_is_too_short_gets_a_warning_and_only_once([Values(0, 1, 10, 15)] int own)
     {
         Join(own);
         Meet(Third, own);
-        Assert.That(_durations.TakeWarning("billing", Length), own == 1 ? Does.Contain("at least 4 s") : Is.Null);
-        Assert.That(_durations.TakeWarning("billing", Length), Is.Null);
+        Assert.That(
+            _durations.TakeWarning("billing", Needed(3.65)), own is 1 or 10 ? Does.Contain("needs 15 s") : Is.Null);
+        Assert.That(_durations.TakeWarning("billing", Needed(3.65)), Is.Null);
+    }
+
+    [Test]
+    public void Cluster_that_outgrows_the_duration_gets_a_warning_with_each_new_value()
+    {
+        Join(15);
+        Assert.That(_durations.TakeWarning("billing", Needed(4.95)), Does.Contain("needs 20 s."));
+        Assert.That(
+            _durations.TakeWarning("billing", Needed(6.9) with { HasDevice = true }),
+            Does.Contain("needs 30 s plus").And.Contain("quorum device"));
+    }
+
+    // The rows of docs/timing.md, and a cluster for which even the longest duration is too short.
+    [TestCase(3.65, 15)]
+    [TestCase(4.3, 20)]
+    [TestCase(4.95, 20)]
+    [TestCase(6.9, 30)]
+    [TestCase(12.1, 50)]
+    [TestCase(3.125, 15)]
+    [TestCase(3.75, 15)]
+    [TestCase(4.75, 20)]
+    [TestCase(1.65, 10)]
+    [TestCase(10.65, 45)]
+    [TestCase(30.65, 120)]
+    [TestCase(300, 600)]
+    public void Message_after_a_stop_names_the_duration_of_the_manual_which_gets_no_warning(double token, int fits)
+    {
+        Assert.That(ElectionReasons.NotRenewed(new(default), Needed(token)), Does.Contain($"needs {fits} s"));
+
+        Join(fits);
+        Assert.That(_durations.TakeWarning("billing", Needed(token)), Is.Null);
+        Assert.That(ElectionReasons.NotRenewed(_durations, Needed(token)), Does.Not.Contain("longer"));
     }
 
     [TestCase(0)]
@@ -193,6 +226,12 @@ public sealed class LeaseDurationTests
     public void Duration_is_refused_if_Pacemaker_chooses() => Assert.That(
         new LeaderElectionOptions { LeaseDuration = Length, Source = LeaderSource.Pacemaker }.Validate,
         Throws.ArgumentException.With.Message.Contains("Pacemaker"));
+
+    private static NeededDuration Needed(double tokenSeconds)
+    {
+        TimeSpan token = TimeSpan.FromSeconds(tokenSeconds);
+        return new(new TokenTiming(token, token * 1.2, token / 4.2), HasDevice: false);
+    }
 
     private void Join(int duration, params CpgMember[] listed)
     {
@@ -241,7 +280,7 @@ public sealed class LeaseDurationTests
     private void Step(bool isRenewed)
     {
         _lease = isRenewed ? _lease with { End = _now + Length } : _lease;
-        _rule.Extend(_now, _now, new LeaseFacts(Length, _lease.End - Length, null));
+        _rule.Extend(_now, _now, new LeaseFacts(Length, _lease.End - Length, null, default));
         if (_rule.Step(_now, _now < _lease.End ? _lease : null) is { } message && isRenewed)
         {
             _rule.Read(Self, message, _now);

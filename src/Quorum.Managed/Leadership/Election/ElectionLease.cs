@@ -39,6 +39,9 @@ internal sealed class ElectionLease : IAsyncDisposable
     // Null while the timeouts are not known.
     public LeaseFacts? Facts => _monitor.LeaseFacts;
 
+    public NeededDuration? NeededDuration =>
+        Facts is { } facts ? new(facts.Timing, _monitor.Votes is { HasDevice: true }) : null;
+
     public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
 
     // corosync itself says that this node cannot lead. A long lease is for silence, and does not outlast such a no.

@@ -364,7 +364,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         : _lease.IsInquorate ? ElectionReasons.NotQuorate
         : _lease.Problem is { } problem ? "this node has no lease. " + problem.Message.TrimEnd('.')
         : HasJustStalled ? ElectionReasons.Stalled
-        : ElectionReasons.NotRenewed(_durations);
+        : ElectionReasons.NotRenewed(_durations, _lease.NeededDuration);
 
     private NodeList ReadRing()
     {
@@ -460,7 +460,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             reason = _wanted is null ? null
                 : _lease.IsInquorate ? ElectionReasons.NotQuorate
                 : _rule.WhyWaiting(_lease.Current, _lease.Facts?.ProvedAt, _time.Now());
-            warning = _durations.TakeWarning(_name, _lease.Facts?.Length);
+            warning = _durations.TakeWarning(_name, _lease.NeededDuration);
         }
 
         candidacy.Waits(reason);

@@ -21,7 +21,7 @@ internal static class ElectionReasons
 
     private static string Option => OptionNames.LeaseDuration;
 
-    public static string NotRenewed(LeaseDurations durations) =>
+    public static string NotRenewed(LeaseDurations durations, NeededDuration? needed) =>
         "the lease was not renewed in time, because messages did not get through the cluster. "
         + durations.Shorter switch
         {
@@ -30,27 +30,37 @@ internal static class ElectionReasons
             (var node, { } other) =>
                 $"A candidate on node {node} limited the lease to {TextOf(other)}. "
                 + $"Give all candidates the same {Option}",
+            null when needed is { } need && durations.Own >= need.Least =>
+                $"One fault of another node needs a {Option} of {TextOf(need)}, and this process has "
+                + $"{TextOf(durations.Own)}. Check whether this node was cut off, or packets are being lost",
             null => $"That happens when any node dies, is cut off or loses packets. A longer {Option} keeps a leader "
-                + "working through the trouble of other nodes",
+                + "working through the trouble of other nodes"
+                + (needed is { } need ? $". {Advice(need)}" : ""),
         };
 
     public static string OutsideLeader(TimeSpan duration) =>
         $"a leader on a missing node may still have its lease of {TextOf(duration)}. The wait ends after that time, or "
-        + "when all nodes are members";
+        + "when the missing nodes are back";
 
     public static string SilentLeader(NodeId node, TimeSpan duration) =>
         $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait "
         + "ends after that time, or with that process";
 
     // The warnings are whole sentences, for Candidacy.Warn.
-    public static string BelowDefault(string election, TimeSpan own, TimeSpan byDefault) =>
-        $"The {Option} of '{election}' is {TextOf(own)}, but a lease lasts at least {TextOf(byDefault)} at the "
-        + "timeouts of this cluster. Raise the value, or remove it.";
+    public static string TooShort(string election, TimeSpan own, NeededDuration needed) =>
+        $"The {Option} of '{election}' is {TextOf(own)}, which may be too short to keep the leader working when "
+        + $"another node dies. {Advice(needed)}.";
 
     public static string Disagreement(string election, NodeId node, TimeSpan other, TimeSpan own) =>
         $"The candidates for '{election}' disagree about {Option}: one on node {node} has {TextOf(other)}, and this "
         + $"process has {TextOf(own)}. Until all have the same, the leader uses the shortest, and candidates wait for "
         + "the longest.";
+
+    private static string Advice(NeededDuration needed) =>
+        $"This cluster needs {TextOf(needed)}. Set or change it only while all nodes are members";
+
+    private static string TextOf(NeededDuration needed) =>
+        TextOf(needed.Advised) + (needed.HasDevice ? " plus the time that the quorum device takes to vote" : "");
 
     private static string TextOf(TimeSpan duration) =>
         duration == TimeSpan.Zero ? "the default" : Durations.Format(duration);

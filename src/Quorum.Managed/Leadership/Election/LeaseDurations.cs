@@ -13,7 +13,7 @@ internal sealed class LeaseDurations(TimeSpan own)
     private readonly Dictionary<(NodeId Node, uint Process), TimeSpan?> _others = [];
     private readonly Queue<(NodeId Node, TimeSpan Duration)> _disagreements = [];
     private HashSet<(NodeId Node, uint Process)> _members = [];
-    private bool _hasWarnedOfDefault;
+    private TimeSpan _advised;
 
     public TimeSpan Own => own;
 
@@ -73,13 +73,13 @@ internal sealed class LeaseDurations(TimeSpan own)
         }
     }
 
-    // Returns each warning once; null if there is no new one. byDefault: the default lease, if that is known.
-    public string? TakeWarning(string election, TimeSpan? byDefault)
+    // Returns each warning once; null if there is no new one. A cluster that grows can need a higher value again.
+    public string? TakeWarning(string election, NeededDuration? needed)
     {
-        if (own > TimeSpan.Zero && own < byDefault && !_hasWarnedOfDefault)
+        if (own > TimeSpan.Zero && needed is { } need && own < need.Least && need.Advised > _advised)
         {
-            _hasWarnedOfDefault = true;
-            return ElectionReasons.BelowDefault(election, own, byDefault.Value);
+            _advised = need.Advised;
+            return ElectionReasons.TooShort(election, own, need);
         }
 
         return _disagreements.TryDequeue(out (NodeId Node, TimeSpan Duration) other)
@@ -96,4 +96,17 @@ internal sealed class LeaseDurations(TimeSpan own)
             _ = _others.TryAdd(member, null);
         }
     }
+}
+
+// The lease duration with which a leader keeps its term when another node fails: docs/timing.md. The time that a quorum
+// device takes to vote is not known, and comes on top.
+internal readonly record struct NeededDuration(TokenTiming Timing, bool HasDevice)
+{
+    // The last renewal can be one interval old at the fault. The next ring takes both timeouts, and consensus once more
+    // if the node returns meanwhile. The work is told to stop a second before the end.
+    public TimeSpan Least => TimeSpan.FromSeconds(Math.Min(
+        Math.Floor(((Timing.Retransmit * 1.5) + Timing.Token + (Timing.Consensus * 2)).TotalSeconds) + 1,
+        LeaderElectionOptions.MaxLeaseDuration.TotalSeconds));
+
+    public TimeSpan Advised => TimeSpan.FromSeconds(Math.Ceiling(Least.TotalSeconds / 5) * 5);
 }

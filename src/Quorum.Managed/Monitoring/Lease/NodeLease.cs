@@ -44,7 +44,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     public TimeSpan? MessageInterval => DaemonRefusal is null ? _timing.MessageInterval : null;
 
     // Null while the timeouts are not known.
-    public LeaseFacts? Facts => _timing.Timing is null ? null : new(_timing.Lease, _provedAt, _wait.Outside);
+    public LeaseFacts? Facts => _timing.Timing is { } timing ? new(_timing.Lease, _provedAt, _wait.Outside, timing) : null;
 
     public bool WantsConfiguration => _timing.IsDue;
 
@@ -142,4 +142,5 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
 
 // What an election needs to give its leader a longer lease than the monitor's. Length: of the monitor's lease.
 // ProvedAt: the start of the newest proof in a quorate and exclusive ring, however old; null if there is none.
-internal readonly record struct LeaseFacts(TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside);
+internal readonly record struct LeaseFacts(
+    TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside, TokenTiming Timing);
