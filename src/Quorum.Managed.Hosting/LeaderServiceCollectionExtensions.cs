@@ -104,9 +104,9 @@ internal sealed class LeaderElectionService(
         election.Changed += OnChanged;
 
         // A logger can throw, for example if its disk is full.
-        election.ErrorChanged += error => UserCode.Run(OnError, error);
-        election.Idled += why => UserCode.Run(OnIdled, why);
-        election.Warned += advice => UserCode.Run(OnWarned, advice);
+        election.Status.FailureChanged += error => UserCode.Run(OnError, error);
+        election.Status.Idled += why => UserCode.Run(OnIdled, why);
+        election.Status.Warned += advice => UserCode.Run(OnWarned, advice);
         return base.StartingAsync(cancellationToken);
     }
 

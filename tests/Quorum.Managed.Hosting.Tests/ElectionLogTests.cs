@@ -21,9 +21,9 @@ public sealed class ElectionLogTests : HostFixture
         await host.StartAsync();
         await Wait.UntilAsync(() => source.Candidacy is not null, "the candidacy");
 
-        source.Candidacy!.Warn("Set the source.");
+        source.Candidacy!.Reports.Warns("Set the source.");
         await LoggedAsync("Check the settings of the election billing: Set the source.");
-        source.Candidacy.Waits("this node is not quorate");
+        source.Candidacy.Reports.Waits("this node is not quorate");
         await LoggedAsync("This process cannot lead billing yet: this node is not quorate");
         FakeTerm term = source.Give(1);
         await Wait.UntilAsync(() => election.Current is not null, "the work");

@@ -83,16 +83,16 @@ public sealed class LeaderReportTests
         await using ElectionMember member = await ElectionMember.JoinAsync(
             name, options, connector, time, null, new(default), static _ => { }, default);
         File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
-        Exception? error = new IOException("cmap has refused this process.");
+        ElectionStatus status = new(name);
+        status.Fails(new IOException("cmap has refused this process."));
 
-        Task leading =
-            member.LeadAsync(new Candidacy(0, null, reported => Volatile.Write(ref error, reported)), default);
+        Task leading = member.LeadAsync(new Candidacy(0, null, status), default);
 
         await Wait.UntilAsync(
             () =>
             {
                 time.Advance(TimeSpan.FromMilliseconds(10));
-                return Volatile.Read(ref error) is null;
+                return status.Failure is null;
             },
             "the end of the error");
         await member.DisposeAsync();

@@ -50,7 +50,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         : null;
 
     // Why this process is not a candidate any more, or does not lead yet.
-    private Exception? Error => _next?.Exception?.InnerException ?? election.Error;
+    private Exception? Error => _next?.Exception?.InnerException ?? election.Failure;
 
     // This process leads, and exec has not taken the term yet.
     private SharedTerm? Next => _next is { IsCompletedSuccessfully: true } next ? next.Result : null;
@@ -113,7 +113,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     // The election also names this node just before and after a term, and while another process leads here.
     public override string ToString() => Error?.Message
-        ?? election.WaitReason
+        ?? election.Status.Wait
         ?? LeaderWait.StateOf(election)
             + (election.Leader is { IsThisNode: true } ? ", but this process does not" : "");
 

@@ -12,7 +12,7 @@ internal sealed class AutomaticSource(
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         _isPacemakers = _isPacemakers
-            || await presence.DecidesAsync(candidacy.Report, cancellationToken).ConfigureAwait(false);
+            || await presence.DecidesAsync(candidacy.Reports.Fails, cancellationToken).ConfigureAwait(false);
         if (!_isPacemakers)
         {
             using CancellationTokenSource stop =
@@ -32,7 +32,7 @@ internal sealed class AutomaticSource(
         if (!_hasWarned)
         {
             _hasWarned = true;
-            candidacy.Warn(
+            candidacy.Reports.Warns(
                 $"Pacemaker was found, so it chooses the leader of '{name}'. If you want that, it is safer to set "
                 + "Source to Pacemaker (quorum exec: --leader-source pacemaker). Otherwise a process that starts while "
                 + "Pacemaker is stopped can elect a second leader.");

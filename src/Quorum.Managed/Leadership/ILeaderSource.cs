@@ -12,16 +12,21 @@ internal interface ILeaderSource
 }
 
 // The request of a process that wants to lead. TokenAbove: the token must be higher than this. Grace: what the user has
-// set for the work; null for the default. A grace that cannot fit is refused at once. Report: gets errors that may
-// pass, such as a lost connection, and null when they have passed.
-internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, Action<Exception?> Report)
-{
-    // Gets a sentence for the log about a setting that works, but should be corrected.
-    public Action<string> Warn { get; init; } = static _ => { };
+// set for the work; null for the default. A grace that cannot fit is refused at once.
+internal sealed record Candidacy(ulong TokenAbove, TimeSpan? Grace, IElectionReports Reports);
 
-    // Gets why no term can begin although nothing has failed, in the form of ILeaderTerm.EndReason, and null when that
-    // has passed. A reason may be repeated. Unlike an error of Report, it changes no exit code and no health check.
-    public Action<string?> Waits { get; init; } = static _ => { };
+// How a source tells the user why this process does not lead. Failures and waits may be repeated, and null ends them.
+internal interface IElectionReports
+{
+    // An error that may pass, such as a lost connection.
+    void Fails(Exception? failure);
+
+    // Why no term can begin although nothing has failed, in the form of ILeaderTerm.EndReason. Unlike a failure, it
+    // changes no exit code and no health check.
+    void Waits(string? reason);
+
+    // A sentence for the log about a setting that works, but should be corrected.
+    void Warns(string advice);
 }
 
 // The time for which this process leads. Any thread may use it at any time.

@@ -4,16 +4,11 @@ namespace Quorum.Managed;
 
 // The terms of this process, one after the other. All runs of an election share the present one.
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
-internal sealed class SharedTerms(string election, ILeaderSource source, Action<Exception?> report)
+internal sealed class SharedTerms(string election, ILeaderSource source, IElectionReports reports)
 {
     private readonly SemaphoreSlim _gate = new(1);
     private volatile SharedTerm? _last;
     private ulong _tokenAbove;
-
-    // As Candidacy has them.
-    public Action<string> Warn { get; init; } = static _ => { };
-
-    public Action<string?> Waits { get; init; } = static _ => { };
 
     // Waits until this process leads. The caller leaves the term when it is done.
     public async Task<SharedTerm> EnterAsync(TimeSpan? grace, CancellationToken cancellationToken)
@@ -31,12 +26,13 @@ internal sealed class SharedTerms(string election, ILeaderSource source, Action<
                 await last.Ended.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, report) { Warn = Warn, Waits = Waits };
+            Candidacy candidacy = new(Volatile.Read(ref _tokenAbove), grace, reports);
             return _last = new SharedTerm(
                 election, await source.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false));
         }
         finally
         {
+            reports.Waits(null);
             _gate.Release();
         }
     }

@@ -283,7 +283,7 @@ internal abstract class UserProcess : SimulatedProcess
             Checker.LeaderRaised(this, leader);
             (RaisedLeader, LeaderChangedAt) = (leader, Scheduler.Now);
         };
-        election?.ErrorChanged += error =>
+        election?.Status.FailureChanged += error =>
         {
             Checker.ErrorChanged(this, error);
             Error = error;

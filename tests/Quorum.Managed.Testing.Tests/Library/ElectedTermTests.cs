@@ -71,7 +71,7 @@ public sealed class ElectedTermTests : SimulatorFixture
     {
         ConcurrentQueue<string> warnings = [];
         await using LeaderElection election = Create(1, Duration);
-        election.Warned += warnings.Enqueue;
+        election.Status.Warned += warnings.Enqueue;
         SharedTerm term = await LeadAsync(election);
 
         await using CpgConnection older = await JoinAsync(2, ElectionGroups.Candidates(Name));

@@ -10,17 +10,17 @@ public sealed class ElectionMemberTests : SimulatorFixture
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private ConcurrentQueue<Exception?> _reports = null!;
+    private ElectionReports _reports = null!;
     private InterruptedClock _clock = null!;
     private ElectionMember _member = null!;
 
     [SetUp]
     public async Task JoinAsync()
     {
-        _reports = [];
+        _reports = new();
         _clock = new(Time);
         _member = await ElectionMember.JoinAsync(
-            Name, OptionsAt(1), ConnectorAt(1), _clock, null, new(default), _reports.Enqueue, default);
+            Name, OptionsAt(1), ConnectorAt(1), _clock, null, new(default), _reports.Fails, default);
     }
 
     [TearDown]
@@ -143,7 +143,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     [Test]
     public async Task Candidate_is_told_why_its_connection_has_ended_and_can_still_leave()
     {
-        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Task leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         Nodes.Cluster.Kill(1);
         Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(leading));
         await _member.LeaveAsync();
@@ -152,7 +152,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     [Test]
     public async Task Message_that_corosync_did_not_take_in_time_is_sent_later()
     {
-        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Task leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
         await HearAsync(witness, ElectionWord.Idle);
 
@@ -202,7 +202,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await using ElectionMember member =
             await ElectionMember.JoinAsync(Name, options, connector, Time, null, new(default), _ => { }, default);
 
-        Task<ElectionTerm?> leading = member.LeadAsync(new(0, 5 * Second, _reports.Enqueue), CancellationToken.None);
+        Task<ElectionTerm?> leading = member.LeadAsync(new(0, 5 * Second, _reports), CancellationToken.None);
         Assert.That(
             () => PassUntilAsync(leading, "the refusal"),
             Throws.InvalidOperationException.With.Message.Contains($"the term of '{Name}'"));
@@ -214,9 +214,9 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         await using CpgConnection named = await JoinAsync(2, ElectionGroups.NamedByPacemaker(Name));
         await using CpgConnection witness = await JoinAsync(3, ElectionGroups.Candidates(Name));
-        Task leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Task leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         await PassUntilAsync(
-            () => _reports.Any(static one => one?.Message.Contains("has chosen") == true), "the reason");
+            () => _reports.Failures.Any(static one => one?.Message.Contains("has chosen") == true), "the reason");
         await _member.DisposeAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
 
@@ -251,7 +251,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         _ = await PassUntilAsync(HearAsync(witness, ElectionWord.Lead, times: 4), "its messages that it leads");
 
         ulong seen = first.Token * 2;
-        Task<ElectionTerm?> leading = _member.LeadAsync(new(seen, null, _reports.Enqueue), CancellationToken.None);
+        Task<ElectionTerm?> leading = _member.LeadAsync(new(seen, null, _reports), CancellationToken.None);
         Assert.That((await PassUntilAsync(leading, "a term"))?.Token, Is.GreaterThan(seen));
     }
 
@@ -260,7 +260,10 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         _ = await LeadAsync();
         ConcurrentQueue<Exception?> reports = [];
-        Task leading = _member.LeadAsync(new(0, null, reports.Enqueue), CancellationToken.None);
+        ElectionStatus status = new(Name);
+        status.Fails(new IOException("An earlier attempt has failed."));
+        status.FailureChanged += reports.Enqueue;
+        Task leading = _member.LeadAsync(new(0, null, status), CancellationToken.None);
         for (int tick = 0; tick < 3; tick++)
         {
             await TimerAsync(0.1);
@@ -326,7 +329,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     [Test]
     public async Task Fencing_token_is_saved_before_its_term_begins()
     {
-        Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+        Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         Drops = (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id) && leading.IsCompleted;
         ElectionTerm term = (await PassUntilAsync(leading, "a term"))!;
         using ElectionMemory memory = ElectionMemory.Open(OptionsAt(1).Connection.SharedMemoryDirectory, Name);
@@ -346,7 +349,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         while (true)
         {
-            Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports.Enqueue), CancellationToken.None);
+            Task<ElectionTerm?> leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
             ElectionTerm term = (await PassUntilAsync(leading, "a term"))!;
             await Time.PassUntilAsync(Second / 1000, () => IsRenewed(term) || term.IsLost, "its renewal");
             if (!term.IsLost)

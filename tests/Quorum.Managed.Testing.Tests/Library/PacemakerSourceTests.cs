@@ -42,11 +42,11 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Missing_Pacemaker_is_looked_for_after_a_pause()
     {
         using CancellationTokenSource stop = new();
-        ConcurrentQueue<Exception?> reports = [];
+        ElectionReports reports = new();
         PacemakerSource source = CreateSource();
-        Task leading = source.LeadAsync(new(0, null, reports.Enqueue), stop.Token);
+        Task leading = source.LeadAsync(new(0, null, reports), stop.Token);
         await TimerAsync(5);
-        Assert.That(reports, Has.Count.EqualTo(2).And.All.InstanceOf<InvalidOperationException>());
+        Assert.That(reports.Failures, Has.Count.EqualTo(2).And.All.InstanceOf<InvalidOperationException>());
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
@@ -207,7 +207,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         };
         Nodes[1].SetKey(Key, Chosen);
         Task<ILeaderTerm> leading =
-            CreateSource().LeadAsync(new(0, null, static _ => { }), default);
+            CreateSource().LeadAsync(new(0, null, new ElectionReports()), default);
         await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
         await (await leading).EndAsync(staysCandidate: false);
         Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest + ElectionRule.Margin));
@@ -257,10 +257,10 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             return null;
         };
         Nodes[1].SetKey(Key, Chosen);
-        ConcurrentQueue<Exception?> reports = [];
+        ElectionReports reports = new();
         Task leading =
-            CreateSource().LeadAsync(new(0, null, reports.Enqueue), stop.Token);
-        await PassShortWaitsUntilAsync(() => reports.Count > 1, "the end of an attempt");
+            CreateSource().LeadAsync(new(0, null, reports), stop.Token);
+        await PassShortWaitsUntilAsync(() => reports.Failures.Count > 1, "the end of an attempt");
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
@@ -269,7 +269,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         Nodes[1].SetKey(Key, Chosen);
         PacemakerSource source = CreateSource();
-        Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None);
+        Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, new ElectionReports()), CancellationToken.None);
         await PassShortWaitsUntilAsync(() => leading.IsCompleted, "the term");
         return await leading;
     }
@@ -287,7 +287,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         Nodes[1].SetKey(Key, Chosen);
         PacemakerSource source = CreateSource();
-        return PassUntilAsync(source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None), "the term");
+        return PassUntilAsync(source.LeadAsync(new(0, null, new ElectionReports()), CancellationToken.None), "the term");
     }
 
     private PacemakerSource CreateSource() => new(Name, OptionsAt(1), ConnectorAt(1), Time);

@@ -12,10 +12,11 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
 
     private static readonly CmapValue Chosen = CmapValue.Of("version=1 token=7 since=1");
 
-    private volatile Exception? _error;
-    private volatile string? _wait;
+    private ElectionReports _reports = null!;
 
-    private string? Reason => _error?.Message ?? _wait;
+    private Exception? Failure => _reports.Failures.LastOrDefault();
+
+    private string? Reason => Failure?.Message ?? _reports.Wait;
 
     private string Key => ElectionGroups.NamedByPacemaker(Name);
 
@@ -38,7 +39,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
         await using (await JoinAsync(2, Controllers))
         {
             await SaysAsync("whether a resource ocf:quorum:leader of this name exists");
-            Assert.That(_error, Is.Null, "an error would change the exit code of exec --timeout");
+            Assert.That(Failure, Is.Null, "an error would change the exit code of exec --timeout");
             await using (await JoinAsync(2, Key))
             {
                 await PassUntilAsync(() => Reason is null, "no reason while another process leads");
@@ -48,7 +49,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
         }
 
         await SaysAsync("for good, restart this process");
-        Assert.That(_error, Is.Null, "an error would change the exit code of exec --timeout");
+        Assert.That(Failure, Is.Null, "an error would change the exit code of exec --timeout");
         Nodes[1].SetKey(Key, Chosen);
         Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Pacemaker));
     }
@@ -116,8 +117,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
 
     private Task<ILeaderTerm> LeadAsync(CancellationToken stop = default)
     {
-        (_error, _wait) = (null, null);
-        Candidacy candidacy = new(0, null, error => _error = error) { Waits = wait => _wait = wait };
+        Candidacy candidacy = new(0, null, _reports = new());
         return LeaderSources.Create(Name, OptionsAt(1), ConnectorAt(1), Time).LeadAsync(candidacy, stop);
     }
 

@@ -69,7 +69,7 @@ public sealed class AutomaticSourceTests
     {
         Presence presence = new(decides: false);
         AutomaticSource source = Create(presence);
-        Candidacy candidacy = new(0, null, static _ => { });
+        Candidacy candidacy = new(0, null, CreateStatus());
         _pacemaker.Give(token: 1);
         _pacemaker.Give(token: 2);
         presence.Appear();
@@ -88,7 +88,7 @@ public sealed class AutomaticSourceTests
         using CancellationTokenSource stop = new();
         Presence presence = new(decides: false);
         AutomaticSource source = Create(presence);
-        Candidacy candidacy = new(0, null, static _ => { });
+        Candidacy candidacy = new(0, null, CreateStatus());
         _pacemaker.Give(token: 1);
         presence.Appear();
         Task first = source.LeadAsync(candidacy, stop.Token);
@@ -106,22 +106,26 @@ public sealed class AutomaticSourceTests
     public async Task Process_that_follows_Pacemaker_is_told_once_to_set_the_source(bool decides, int count)
     {
         List<string> warnings = [];
+        ElectionStatus status = CreateStatus();
+        status.Warned += warnings.Add;
         AutomaticSource source = Create(new Presence(decides));
         for (ulong token = 1; token <= 2; token++)
         {
             (decides ? _pacemaker : _election).Give(token);
-            _ = await source.LeadAsync(new(0, null, static _ => { }) { Warn = warnings.Add }, CancellationToken.None);
+            _ = await source.LeadAsync(new(0, null, status), CancellationToken.None);
         }
 
         Assert.That(warnings, Has.Count.EqualTo(count).And.All.Contains("set Source to Pacemaker"));
     }
+
+    private static ElectionStatus CreateStatus() => new("billing");
 
     private AutomaticSource Create(Presence presence) => new("billing", _pacemaker, _election, presence, _time);
 
     // Lets the time pass for which writes of an elected leader can be under way.
     private async Task<ILeaderTerm> LeadAsync(AutomaticSource source)
     {
-        Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, static _ => { }), CancellationToken.None);
+        Task<ILeaderTerm> leading = source.LeadAsync(new(0, null, CreateStatus()), CancellationToken.None);
         await Wait.UntilAsync(
             () =>
             {

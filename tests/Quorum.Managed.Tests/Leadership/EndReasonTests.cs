@@ -29,7 +29,7 @@ public sealed class EndReasonTests
         FakeTerm term = _source.Give(1, _time.Now() + (2 * Second));
         term.Reason = static () => "the lease is late";
         TaskCompletionSource logged = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _election.Idled += _ => logged.TrySetResult();
+        _election.Status.Idled += _ => logged.TrySetResult();
 
         await RunAsync(async (_, _) =>
         {
@@ -102,7 +102,7 @@ public sealed class EndReasonTests
     [Test]
     public void Reason_ends_for_good_when_another_leader_is_known([Values] bool isKnownFirst, [Values] bool isThisNode)
     {
-        IdleReasons reasons = new("billing", static _ => { });
+        ElectionStatus reasons = new("billing");
         SharedTerm term = new("billing", new FakeTerm(1, null));
         LeaderInfo own =
             new("billing", new NodeId(1), LeaderSource.Election) { IsThisNode = true, Since = term.Term.Since };
@@ -110,25 +110,41 @@ public sealed class EndReasonTests
 
         reasons.LeaderChanged(isKnownFirst ? next : own);
         reasons.WorkStops(term);
-        Assert.That(reasons.Error is null, Is.EqualTo(isKnownFirst));
+        Assert.That(reasons.Explain(null) is null, Is.EqualTo(isKnownFirst));
 
         reasons.LeaderChanged(next);
         reasons.LeaderChanged(null);
-        Assert.That(reasons.Error, Is.Null);
+        Assert.That(reasons.Explain(null), Is.Null);
     }
 
-    // exec enters terms without work, and its exit code tells an error from a wait.
+    // The work asks before its stop is recorded, and the reason is another one by then.
     [Test]
-    public async Task Wait_is_an_error_only_while_work_waits([Values] bool hasWork)
+    public async Task Reading_the_reason_neither_records_nor_logs_it()
+    {
+        ElectionStatus status = new("billing");
+        TaskCompletionSource<string> logged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        status.Idled += why => logged.TrySetResult(why.Text);
+        FakeTerm source = new(1, null) { Reason = static () => "the lease is late" };
+        SharedTerm term = new("billing", source);
+
+        Assert.That(status.Explain(term)?.Message, Does.Contain("the lease is late"));
+
+        source.Reason = static () => "it has moved";
+        status.WorkStops(term);
+        Assert.That(await Wait.ForAsync(logged.Task), Is.EqualTo("it has moved"));
+    }
+
+    // exec's exit code tells a failure from a wait.
+    [Test]
+    public async Task Wait_is_an_error_only_while_work_waits_and_is_no_failure()
     {
         using CancellationTokenSource stop = new();
-        Task waiting = hasWork
-            ? _election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, null, stop.Token)
-            : _election.EnterTermAsync(null, stop.Token);
+        Task waiting = _election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, null, stop.Token);
 
-        _source.Candidacy!.Waits("this node is not quorate");
+        _source.Candidacy!.Reports.Waits("this node is not quorate");
 
-        Assert.That(_election.Error?.Message, hasWork ? Does.Contain("not quorate") : Is.Null);
+        Assert.That(_election.Error?.Message, Does.Contain("not quorate"));
+        Assert.That(_election.Failure, Is.Null);
         await stop.CancelAsync();
         await Wait.ForAsync(Task.WhenAny(waiting));
         Assert.That(_election.Error, Is.Null);
@@ -140,10 +156,10 @@ public sealed class EndReasonTests
         Task run = RunAsync(static (_, _) => Task.CompletedTask);
         IOException failure = new();
         Exception? seen = null;
-        _election.ErrorChanged += _ => seen = _election.Error;
+        _election.Status.FailureChanged += _ => seen = _election.Error;
 
-        _source.Candidacy!.Waits("this node is not quorate");
-        _source.Candidacy.Report(failure);
+        _source.Candidacy!.Reports.Waits("this node is not quorate");
+        _source.Candidacy.Reports.Fails(failure);
 
         _source.Give(1);
         await run;

@@ -12,10 +12,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     // How often the rule looks at the time. It also does so after each event.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
-
-    // If the rule has not looked at the time for longer, this process has stalled.
-    private static readonly TimeSpan LongestStep = SendTimeout * 1.5;
+    public static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
 
     // After a term that lapsed, a process that goes on to be a candidate says so at once.
     private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(1);
@@ -33,6 +30,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private readonly ElectionClock _clock;
     private readonly ElectionRule _rule;
     private readonly LeaseDurations _durations;
+    private readonly ElectionExplainer _explainer;
     [SuppressMessage("Usage", "CA2213", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
     private readonly SemaphoreSlim _event = new(0);
     [SuppressMessage("Usage", "CA2213", Justification = "The loops may still use it. Once cancelled, it owns nothing.")]
@@ -44,10 +42,6 @@ internal sealed class ElectionMember : IAsyncDisposable
     private ElectionTerm? _term;
     private Moment _termBegan;
     private Moment _candidateUntil;
-    private Moment _steppedAt;
-    private Moment? _resumedAt;
-    private Candidacy? _reportedTo;
-    private string? _problem;
 
     private ElectionMember(
         string name,
@@ -65,9 +59,10 @@ internal sealed class ElectionMember : IAsyncDisposable
         _lease = lease;
         _memory = memory;
         _durations = durations;
-        _candidateUntil = _steppedAt = time.Now();
+        _candidateUntil = time.Now();
         _clock = memory.Recall(time.GetUtcNow(), time.Now());
         _rule = new ElectionRule(_clock, durations);
+        _explainer = new ElectionExplainer(name, lease, _rule, durations, time);
         // Write the file now, so that its memory is allocated and a later write cannot fail.
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
@@ -89,9 +84,6 @@ internal sealed class ElectionMember : IAsyncDisposable
     public bool IsRunning => !_running.IsCompleted && !_stop.IsCancellationRequested;
 
     private bool IsConnected => _group.Ipc.IsPeerConnected;
-
-    // After a stall, the next step can come before anybody asks why the term is ending.
-    private bool HasJustStalled => _time.Now() - _steppedAt > LongestStep || _time.Now() - _resumedAt < LongestStep;
 
     public bool IsSimulated => _group.Ipc.IsSimulated;
 
@@ -172,7 +164,7 @@ internal sealed class ElectionMember : IAsyncDisposable
 
             if (!term.IsLost)
             {
-                term.Lose(WhyNotRenewed());
+                term.Lose(_explainer.WhyNotRenewed(IsConnected));
             }
 
             return term.LastEnd;
@@ -185,7 +177,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         lock (_lock)
         {
             Moment now = _time.Now();
-            return _rule.End(now) - now < LeastLeft ? WhyNotRenewed() : null;
+            return _rule.End(now) - now < LeastLeft ? _explainer.WhyNotRenewed(IsConnected) : null;
         }
     }
 
@@ -309,8 +301,7 @@ internal sealed class ElectionMember : IAsyncDisposable
                 RefuseGrace();
                 next = _rule.Step(now, lease);
                 Publish();
-                _resumedAt = now - _steppedAt > LongestStep ? now : _resumedAt;
-                _steppedAt = now;
+                _explainer.Stepped(now, isCandidate: _wanted is not null);
             }
 
             QuorumException? obstacle = next is { Word: ElectionWord.Claim }
@@ -325,8 +316,7 @@ internal sealed class ElectionMember : IAsyncDisposable
                 }
             }
 
-            Report(obstacle ?? _lease.Problem);
-            ReportWait();
+            _explainer.Report(_candidacy?.Reports, obstacle);
             Task tick = Task.Delay(obstacle is null ? Tick : SendTimeout, _time, cancellationToken);
             await (await Task.WhenAny(tick, heard).ConfigureAwait(false)).ConfigureAwait(false);
             heard = heard.IsCompleted ? _event.WaitAsync(cancellationToken) : heard;
@@ -358,14 +348,6 @@ internal sealed class ElectionMember : IAsyncDisposable
     // thread pool would tell this process later. So the connection is checked after the time was read.
     private Moment? EndIfConnected(Moment now) => IsConnected ? _rule.End(now) : null;
 
-    // Why the time of a term has run out, or is about to.
-    private string WhyNotRenewed() =>
-        !IsConnected ? ElectionReasons.Disconnected
-        : _lease.IsInquorate ? ElectionReasons.NotQuorate
-        : _lease.Problem is { } problem ? "this node has no lease. " + problem.Message.TrimEnd('.')
-        : HasJustStalled ? ElectionReasons.Stalled
-        : ElectionReasons.NotRenewed(_durations, _lease.NeededDuration);
-
     private NodeList ReadRing()
     {
         lock (_lock)
@@ -395,7 +377,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         if (!_rule.IsLeading)
         {
-            _term?.Lose(WhyNotRenewed());
+            _term?.Lose(_explainer.WhyNotRenewed(IsConnected));
             _term = null;
         }
         else if (_term is not null)
@@ -442,43 +424,6 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             // This process is leaving the group. If its connection ended now, the others would wait as for a crash.
             return false;
-        }
-    }
-
-    // Reports what is no error: why no term begins, and a lease duration that should be corrected.
-    private void ReportWait()
-    {
-        if (_candidacy is not { } candidacy)
-        {
-            return;
-        }
-
-        string? reason;
-        string? warning;
-        lock (_lock)
-        {
-            reason = _wanted is null ? null
-                : _lease.IsInquorate ? ElectionReasons.NotQuorate
-                : _rule.WhyWaiting(_lease.Current, _lease.Facts?.ProvedAt, _time.Now());
-            warning = _durations.TakeWarning(_name, _lease.NeededDuration);
-        }
-
-        candidacy.Waits(reason);
-        if (warning is not null)
-        {
-            candidacy.Warn(warning);
-        }
-    }
-
-    // Each candidacy gets a first report in any case. A problem can be older than the candidacy, and an error that the
-    // candidacy had before it came here is over.
-    private void Report(QuorumException? problem)
-    {
-        if (_candidacy is { } candidacy && (!ReferenceEquals(candidacy, _reportedTo)
-            || !string.Equals(problem?.Message, _problem, StringComparison.Ordinal)))
-        {
-            (_reportedTo, _problem) = (candidacy, problem?.Message);
-            candidacy.Report(problem);
         }
     }
 }

@@ -46,7 +46,7 @@ internal static class ElectionReasons
         $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait "
         + "ends after that time, or with that process";
 
-    // The warnings are whole sentences, for Candidacy.Warn.
+    // The warnings are whole sentences.
     public static string TooShort(string election, TimeSpan own, NeededDuration needed) =>
         $"The {Option} of '{election}' is {TextOf(own)}, which may be too short to keep the leader working when "
         + $"another node dies. {Advice(needed)}.";

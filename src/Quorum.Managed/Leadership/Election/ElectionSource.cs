@@ -18,7 +18,7 @@ internal sealed class ElectionSource(
         try
         {
             return await connector
-                .RetryAsync(stop => JoinAndLeadAsync(candidacy, stop), candidacy.Report, cancellationToken)
+                .RetryAsync(stop => JoinAndLeadAsync(candidacy, stop), candidacy.Reports.Fails, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch
@@ -44,11 +44,10 @@ internal sealed class ElectionSource(
                     await ended.DisposeAsync().ConfigureAwait(false);
                 }
 
-                _member = await ElectionMember
-                    .JoinAsync(
-                        name, options, connector, time, pacemaker, _durations, candidacy.Report, cancellationToken)
+                _member = await ElectionMember.JoinAsync(
+                    name, options, connector, time, pacemaker, _durations, candidacy.Reports.Fails, cancellationToken)
                     .ConfigureAwait(false);
-                candidacy.Report(null);
+                candidacy.Reports.Fails(null);
                 ReportMemory(_member.MemoryProblem);
             }
 

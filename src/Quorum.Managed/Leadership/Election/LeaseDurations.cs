@@ -102,8 +102,8 @@ internal sealed class LeaseDurations(TimeSpan own)
 // device takes to vote is not known, and comes on top.
 internal readonly record struct NeededDuration(TokenTiming Timing, bool HasDevice)
 {
-    // The last renewal can be one interval old at the fault. The next ring takes both timeouts, and consensus once more
-    // if the node returns meanwhile. The work is told to stop a second before the end.
+    // The last renewal can be one interval old at the fault. The next ring takes both timeouts, and can take consensus
+    // once more if the node returns meanwhile. The work is told to stop a second before the end.
     public TimeSpan Least => TimeSpan.FromSeconds(Math.Min(
         Math.Floor(((Timing.Retransmit * 1.5) + Timing.Token + (Timing.Consensus * 2)).TotalSeconds) + 1,
         LeaderElectionOptions.MaxLeaseDuration.TotalSeconds));

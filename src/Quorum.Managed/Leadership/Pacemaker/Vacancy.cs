@@ -1,7 +1,7 @@
 namespace Quorum.Managed;
 
 // Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
-internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupLookup groups, Candidacy candidacy)
+internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupLookup groups, IElectionReports reports)
 {
     private bool _hasPacemakerRun;
     private bool _wasVacant;
@@ -41,7 +41,7 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupL
     // Reports the last look. A Pacemaker that is missing from the start is an error. One that stops is only a wait.
     public void Report()
     {
-        candidacy.Waits(_hasPacemakerRun ? _reason : null);
-        candidacy.Report(_hasPacemakerRun ? null : new InvalidOperationException(_reason + "."));
+        reports.Waits(_hasPacemakerRun ? _reason : null);
+        reports.Fails(_hasPacemakerRun ? null : new InvalidOperationException(_reason + "."));
     }
 }

@@ -1,0 +1,129 @@
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// All that an election says about itself: its present failure, its present wait, and the end of its last term. Only
+// this class drops repeats. Thread-safe. The events are for the log, and their handlers must not throw.
+internal sealed class ElectionStatus : IElectionReports
+{
+    private readonly Lock _lock = new();
+    private readonly string _election;
+    private readonly ChangeDispatcher<IdleReason> _idled;
+    private Exception? _failure;
+    private volatile string? _wait;
+    private string? _end;
+    private SharedTerm? _ended;
+    private LeaderInfo? _leader;
+    private NotLeadingException? _lastExplanation;
+
+    public ElectionStatus(string election) => (_election, _idled) = (election, new(why => Idled?.Invoke(why)));
+
+    public event Action<Exception?>? FailureChanged;
+
+    public event Action<string>? Warned;
+
+    // Raised on the thread pool, because no user code may run while work is being told to stop.
+    public event Action<IdleReason>? Idled;
+
+    public Exception? Failure => Volatile.Read(ref _failure);
+
+    public string? Wait => _wait;
+
+    // Why no work runs although nothing has failed: the same object for as long as the reasons are the same.
+    // stopping: a term whose work has been told to stop, perhaps before WorkStops was called.
+    public NotLeadingException? Explain(SharedTerm? stopping)
+    {
+        string? reason = stopping?.EndReason;
+        lock (_lock)
+        {
+            reason = stopping is null || stopping == _ended ? _end : HasSuccessor(stopping) ? null : reason;
+            string? message = (reason, _wait) switch
+            {
+                (null, null) => null,
+                (null, var wait) => $"This process cannot lead '{_election}' yet: {wait}.",
+                (var end, null) => $"This process has stopped leading '{_election}': {end}.",
+                var (end, wait) =>
+                    $"This process has stopped leading '{_election}': {end}. It cannot lead again yet: {wait}.",
+            };
+            if (!string.Equals(message, _lastExplanation?.Message, StringComparison.Ordinal))
+            {
+                _lastExplanation = message is null ? null : new NotLeadingException(message);
+            }
+
+            return _lastExplanation;
+        }
+    }
+
+    public void Fails(Exception? failure)
+    {
+        if (!string.Equals(failure?.Message, Failure?.Message, StringComparison.Ordinal))
+        {
+            Volatile.Write(ref _failure, failure);
+            FailureChanged?.Invoke(failure);
+        }
+    }
+
+    public void Warns(string advice) => Warned?.Invoke(advice);
+
+    public void Waits(string? reason)
+    {
+        lock (_lock)
+        {
+            if (reason is not null && !string.Equals(reason, _wait, StringComparison.Ordinal))
+            {
+                _idled.Post(new IdleReason(reason, HasLed: false));
+            }
+
+            _wait = reason;
+        }
+    }
+
+    public void TermEntered()
+    {
+        lock (_lock)
+        {
+            (_end, _ended) = (null, null);
+        }
+    }
+
+    // The first reason counts, because a late renewal removes it. term: null if the stop is planned.
+    public void WorkStops(SharedTerm? term)
+    {
+        string? reason = term?.EndReason;
+        lock (_lock)
+        {
+            if (term is null || term == _ended)
+            {
+                return;
+            }
+
+            _ended = term;
+            if (reason is not null)
+            {
+                _end = HasSuccessor(term) ? null : reason;
+                _idled.Post(new IdleReason(reason, HasLed: true));
+            }
+        }
+    }
+
+    public void LeaderChanged(LeaderInfo? leader)
+    {
+        lock (_lock)
+        {
+            _leader = leader;
+            _end = HasSuccessor(_ended) ? null : _end;
+        }
+    }
+
+    // It is not an error that another process leads. But the term that has ended can still be named for a while.
+    private bool HasSuccessor(SharedTerm? ended) => _leader is { } leader
+        && (!leader.IsThisNode || leader.Since.ToUnixTimeMilliseconds() != ended?.Term.Since.ToUnixTimeMilliseconds());
+}
+
+// HasLed: the text says why a term has ended. Otherwise it says why none begins.
+internal sealed record IdleReason(string Text, bool HasLed);
+
+// The reasons as the election's Error. It is never thrown.
+internal sealed class NotLeadingException(string message)
+    : QuorumException(CorosyncError.TryAgain, 0, IpcStage.Event, message);

@@ -1,0 +1,21 @@
+using System.Collections.Concurrent;
+
+namespace Quorum.Managed.Testing.Tests;
+
+// Keeps what a source of leaders reports, with all repeats.
+internal sealed class ElectionReports : IElectionReports
+{
+    private volatile string? _wait;
+
+    public ConcurrentQueue<Exception?> Failures { get; } = [];
+
+    public string? Wait => _wait;
+
+    public void Fails(Exception? failure) => Failures.Enqueue(failure);
+
+    public void Waits(string? reason) => _wait = reason;
+
+    public void Warns(string advice)
+    {
+    }
+}
