@@ -83,7 +83,7 @@ public sealed class LeaderReportTests
         await using ElectionMember member = await ElectionMember.JoinAsync(
             name, options, connector, time, null, new(default), static _ => { }, default);
         File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
-        ElectionStatus status = new(name);
+        ElectionStatus status = new(name, time);
         status.Fails(new IOException("cmap has refused this process."));
 
         Task leading = member.LeadAsync(new Candidacy(0, null, status), default);

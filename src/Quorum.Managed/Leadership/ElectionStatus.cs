@@ -7,17 +7,25 @@ namespace Quorum.Managed;
 // this class drops repeats. Thread-safe. The events are for the log, and their handlers must not throw.
 internal sealed class ElectionStatus : IElectionReports
 {
+    // An ordinary wait reaches the log and Error only after this time, so that a healthy start stays silent.
+    private static readonly TimeSpan LongestOrdinaryWait = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
     private readonly string _election;
+    private readonly TimeProvider _time;
     private readonly ChangeDispatcher<IdleReason> _idled;
     private Exception? _failure;
     private volatile string? _wait;
+    private bool _isWaitOrdinary;
+    private Moment? _waitingSince;
+    private string? _loggedWait;
     private string? _end;
     private SharedTerm? _ended;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
 
-    public ElectionStatus(string election) => (_election, _idled) = (election, new(why => Idled?.Invoke(why)));
+    public ElectionStatus(string election, TimeProvider time) =>
+        (_election, _time, _idled) = (election, time, new(why => Idled?.Invoke(why)));
 
     public event Action<Exception?>? FailureChanged;
 
@@ -38,7 +46,7 @@ internal sealed class ElectionStatus : IElectionReports
         lock (_lock)
         {
             reason = stopping is null || stopping == _ended ? _end : HasSuccessor(stopping) ? null : reason;
-            string? message = (reason, _wait) switch
+            string? message = (reason, _loggedWait) switch
             {
                 (null, null) => null,
                 (null, var wait) => $"This process cannot lead '{_election}' yet: {wait}.",
@@ -66,16 +74,12 @@ internal sealed class ElectionStatus : IElectionReports
 
     public void Warns(string advice) => Warned?.Invoke(advice);
 
-    public void Waits(string? reason)
+    public void Waits(string? reason, bool isOrdinary = false)
     {
         lock (_lock)
         {
-            if (reason is not null && !string.Equals(reason, _wait, StringComparison.Ordinal))
-            {
-                _idled.Post(new IdleReason(reason, HasLed: false));
-            }
-
-            _wait = reason;
+            (_wait, _isWaitOrdinary) = (reason, isOrdinary);
+            LogWait();
         }
     }
 
@@ -113,7 +117,22 @@ internal sealed class ElectionStatus : IElectionReports
         {
             _leader = leader;
             _end = HasSuccessor(_ended) ? null : _end;
+            LogWait();
         }
+    }
+
+    // While another process is known to lead, that is reason enough for an ordinary wait.
+    private void LogWait()
+    {
+        _wait = _isWaitOrdinary && _leader is not null ? null : _wait;
+        _waitingSince = _wait is null ? null : _waitingSince ?? _time.Now();
+        string? wait = _isWaitOrdinary && _time.Now() - _waitingSince < LongestOrdinaryWait ? null : _wait;
+        if (wait is not null && !string.Equals(wait, _loggedWait, StringComparison.Ordinal))
+        {
+            _idled.Post(new IdleReason(wait, HasLed: false));
+        }
+
+        _loggedWait = wait;
     }
 
     // It is not an error that another process leads. But the term that has ended can still be named for a while.

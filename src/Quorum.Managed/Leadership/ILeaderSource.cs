@@ -22,8 +22,8 @@ internal interface IElectionReports
     void Fails(Exception? failure);
 
     // Why no term can begin although nothing has failed, in the form of ILeaderTerm.EndReason. Unlike a failure, it
-    // changes no exit code and no health check.
-    void Waits(string? reason);
+    // changes no exit code and no health check. isOrdinary: a healthy start or handover has this wait too.
+    void Waits(string? reason, bool isOrdinary = false);
 
     // A sentence for the log about a setting that works, but should be corrected.
     void Warns(string advice);

@@ -260,7 +260,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         _ = await LeadAsync();
         ConcurrentQueue<Exception?> reports = [];
-        ElectionStatus status = new(Name);
+        ElectionStatus status = new(Name, Time);
         status.Fails(new IOException("An earlier attempt has failed."));
         status.FailureChanged += reports.Enqueue;
         Task leading = _member.LeadAsync(new(0, null, status), CancellationToken.None);

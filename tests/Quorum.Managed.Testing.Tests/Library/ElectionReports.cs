@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Quorum.Managed.Testing.Tests;
 
-// Keeps what a source of leaders reports, with all repeats.
+// Keeps what a source of leaders reports, with all repeats and without ordinary waits.
 internal sealed class ElectionReports : IElectionReports
 {
     private volatile string? _wait;
@@ -13,7 +13,7 @@ internal sealed class ElectionReports : IElectionReports
 
     public void Fails(Exception? failure) => Failures.Enqueue(failure);
 
-    public void Waits(string? reason) => _wait = reason;
+    public void Waits(string? reason, bool isOrdinary = false) => _wait = isOrdinary ? null : reason;
 
     public void Warns(string advice)
     {

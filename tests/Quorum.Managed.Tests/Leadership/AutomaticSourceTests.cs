@@ -118,7 +118,7 @@ public sealed class AutomaticSourceTests
         Assert.That(warnings, Has.Count.EqualTo(count).And.All.Contains("set Source to Pacemaker"));
     }
 
-    private static ElectionStatus CreateStatus() => new("billing");
+    private ElectionStatus CreateStatus() => new("billing", _time);
 
     private AutomaticSource Create(Presence presence) => new("billing", _pacemaker, _election, presence, _time);
 

@@ -102,7 +102,7 @@ public sealed class EndReasonTests
     [Test]
     public void Reason_ends_for_good_when_another_leader_is_known([Values] bool isKnownFirst, [Values] bool isThisNode)
     {
-        ElectionStatus reasons = new("billing");
+        ElectionStatus reasons = new("billing", _time);
         SharedTerm term = new("billing", new FakeTerm(1, null));
         LeaderInfo own =
             new("billing", new NodeId(1), LeaderSource.Election) { IsThisNode = true, Since = term.Term.Since };
@@ -121,7 +121,7 @@ public sealed class EndReasonTests
     [Test]
     public async Task Reading_the_reason_neither_records_nor_logs_it()
     {
-        ElectionStatus status = new("billing");
+        ElectionStatus status = new("billing", _time);
         TaskCompletionSource<string> logged = new(TaskCreationOptions.RunContinuationsAsynchronously);
         status.Idled += why => logged.TrySetResult(why.Text);
         FakeTerm source = new(1, null) { Reason = static () => "the lease is late" };
@@ -132,6 +132,23 @@ public sealed class EndReasonTests
         source.Reason = static () => "it has moved";
         status.WorkStops(term);
         Assert.That(await Wait.ForAsync(logged.Task), Is.EqualTo("it has moved"));
+    }
+
+    [Test]
+    public void Ordinary_wait_is_an_error_only_if_it_lasts_and_nobody_leads()
+    {
+        ElectionStatus status = new("billing", _time);
+        status.Waits("no lease yet", isOrdinary: true);
+        Assert.That(status.Wait, Is.EqualTo("no lease yet"), "exec says it at once");
+        Assert.That(status.Explain(null), Is.Null);
+
+        _time.Advance(10 * Second);
+        status.Waits("no lease yet", isOrdinary: true);
+        Assert.That(status.Explain(null)?.Message, Does.Contain("no lease yet"));
+
+        status.LeaderChanged(new("billing", new NodeId(2), LeaderSource.Election));
+        Assert.That(status.Wait, Is.Null);
+        Assert.That(status.Explain(null), Is.Null);
     }
 
     // exec's exit code tells a failure from a wait.

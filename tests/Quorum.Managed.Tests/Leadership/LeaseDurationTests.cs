@@ -111,7 +111,7 @@ public sealed class LeaseDurationTests
         Step(isRenewed: true);
         int longest = Math.Max(own, ofLeader);
         Assert.That(
-            _rule.WhyWaiting(_lease, _now, _now),
+            _rule.WhyWaiting(_lease, _now, _now).Reason,
             Does.Contain($"{longest} s").And.Contain(isCutOff ? "missing node" : "node 3"));
         Assert.That(6 + UntilLeading(), Is.InRange(longest, longest + 1));
     }
@@ -133,6 +133,31 @@ public sealed class LeaseDurationTests
 
         Form(LeaseScene.All);
         Assert.That(UntilLeading(), Is.InRange(waits, waits + 1));
+    }
+
+    [Test]
+    public void Each_wait_between_the_loss_of_a_leader_and_the_next_term_has_its_reason()
+    {
+        Join(45);
+        Meet(Third, 45, ElectionWord.Lead);
+        Leave(Third, CpgReason.NodeDown);
+        Form(Two);
+        Says("no lease yet", isOrdinary: true, isRenewed: false);
+        Says("when the missing nodes are back", isOrdinary: false);
+        Meet(Third with { Reason = CpgReason.NodeUp }, null);
+        Form(LeaseScene.All);
+        Says("candidate on node 3", isOrdinary: true);
+        Meet(Third, 45);
+        Says("last writes", isOrdinary: true);
+        _now += TimeSpan.FromSeconds(3);
+        Says("electing", isOrdinary: true);
+
+        void Says(string reason, bool isOrdinary, bool isRenewed = true)
+        {
+            Step(isRenewed);
+            Assert.That(_rule.WhyWaiting(_lease, _now, _now).Reason, Does.Contain(reason));
+            Assert.That(_rule.WhyWaiting(_lease, _now, _now).IsOrdinary, Is.EqualTo(isOrdinary), reason);
+        }
     }
 
     // The others never see a ring without that node. The leader's last writes can still be under way.

@@ -8,7 +8,8 @@ public sealed class SharedTermsTests
     private SharedTerms _terms = null!;
 
     [SetUp]
-    public void Create() => _terms = new("billing", _source = new FakeLeaderSource(), new ElectionStatus("billing"));
+    public void Create() =>
+        _terms = new("billing", _source = new FakeLeaderSource(), new ElectionStatus("billing", TimeProvider.System));
 
     // The present term has the token 10.
     [TestCase(9UL, false, 9UL)]

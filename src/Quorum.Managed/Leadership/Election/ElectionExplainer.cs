@@ -9,7 +9,7 @@ internal sealed class ElectionExplainer(
 
     private Moment _steppedAt = time.Now();
     private Moment? _resumedAt;
-    private string? _wait;
+    private (string? Reason, bool IsOrdinary) _wait;
     private string? _warning;
 
     // After a stall, the next step can come before anybody asks why the term is ending.
@@ -27,8 +27,8 @@ internal sealed class ElectionExplainer(
     {
         _resumedAt = now - _steppedAt > LongestStep ? now : _resumedAt;
         _steppedAt = now;
-        _wait = !isCandidate ? null
-            : lease.IsInquorate ? ElectionReasons.NotQuorate
+        _wait = !isCandidate ? default
+            : lease.IsInquorate ? (ElectionReasons.NotQuorate, false)
             : rule.WhyWaiting(lease.Current, lease.Facts?.ProvedAt, now);
         _warning ??= durations.TakeWarning(name, lease.NeededDuration);
     }
@@ -36,8 +36,9 @@ internal sealed class ElectionExplainer(
     // Reports the last step. Called without the lock, because a logger can block. reports: null before a candidacy.
     public void Report(IElectionReports? reports, QuorumException? obstacle)
     {
-        reports?.Fails(obstacle ?? lease.Problem);
-        reports?.Waits(_wait);
+        QuorumException? failure = obstacle ?? lease.Problem;
+        reports?.Fails(failure);
+        reports?.Waits(failure is not null && _wait.IsOrdinary ? null : _wait.Reason, _wait.IsOrdinary);
         if (reports is not null && _warning is { } warning)
         {
             _warning = null;

@@ -19,6 +19,14 @@ internal static class ElectionReasons
         "this process could not renew its lease, because it was suspended, had no processor, or its thread pool was "
         + "starved";
 
+    public const string NoLease =
+        "this node has no lease yet. It gets one when corosync has a stable ring, and the leases of earlier rings are "
+        + "over";
+
+    public const string EndedLeader = "a leader may have just ended, and its last writes get time to arrive";
+
+    public const string Electing = "the candidates are electing a leader";
+
     private static string Option => OptionNames.LeaseDuration;
 
     public static string NotRenewed(LeaseDurations durations, NeededDuration? needed) =>
@@ -41,6 +49,9 @@ internal static class ElectionReasons
     public static string OutsideLeader(TimeSpan duration) =>
         $"a leader on a missing node may still have its lease of {TextOf(duration)}. The wait ends after that time, or "
         + "when the missing nodes are back";
+
+    public static string PossibleLeader(NodeId node) =>
+        $"a candidate on node {node} is about to lead, or has not yet said that it does not";
 
     public static string SilentLeader(NodeId node, TimeSpan duration) =>
         $"a candidate on node {node} does not answer, and may still have its lease of {TextOf(duration)}. The wait "

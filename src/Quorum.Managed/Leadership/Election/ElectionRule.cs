@@ -225,10 +225,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
                 when !MayBeginWith(lease, now) || now >= _heldUntil || !IsCandidate || clock.HighestToken >= Token:
                 GiveUp();
                 break;
-            case Phase.Elected
-                when _returned >= EnoughReturned
-                    && now >= _goneBefore
-                    && AreOver(_gone, static node => node, now, lease!.Value):
+            case Phase.Elected when _returned >= EnoughReturned && AreGoneLeadersOver(now, lease!.Value):
                 _phase = Phase.Leading;
                 clock.HearToken(Token, now);
                 _leasedUntil = lease.Value.End;
@@ -291,24 +288,29 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     public void Limit(Moment now, TimeSpan leaseLength) =>
         _leasedUntil = Moment.Earlier(_leasedUntil, now + leaseLength);
 
-    // Why a lease duration keeps this candidate waiting although it hears no leader; null if it does not.
-    public string? WhyWaiting(QuorumLease? lease, Moment? provedAt, Moment now)
+    // Why this candidate does not lead yet. A wait is ordinary unless a lease duration makes it long.
+    public (string Reason, bool IsOrdinary) WhyWaiting(QuorumLease? lease, Moment? provedAt, Moment now)
     {
-        if (_phase != Phase.Idle || !IsOfRing(lease, now))
+        if (!IsOfRing(lease, now))
         {
-            return null;
+            return (ElectionReasons.NoLease, true);
         }
 
-        ((NodeId node, _), Moment until) =
-            _others.Count > 0 ? _others.MaxBy(static other => other.Value.Ticks) : default;
-        if (until <= now)
+        ((NodeId node, _), Moment until) = _others
+            .Where(other => lease!.Value.Members.Contains(other.Key.Node))
+            .DefaultIfEmpty()
+            .MaxBy(static other => other.Value.Ticks);
+        if (now < until)
         {
-            return MayBeginWith(lease, now) ? null : ElectionReasons.OutsideLeader(durations.Longest);
+            // No message gets through while a ring forms, so the silence counts only up to the last proof.
+            Moment heardAt = until - HoldOfOthers;
+            return provedAt - heardAt > Hold + Margin
+                ? (ElectionReasons.SilentLeader(node, durations.Longest), false)
+                : (ElectionReasons.PossibleLeader(node), true);
         }
 
-        // No message gets through while a ring forms, so the silence counts only up to the last proof.
-        Moment heardAt = until - HoldOfOthers;
-        return provedAt - heardAt > Hold + Margin ? ElectionReasons.SilentLeader(node, durations.Longest) : null;
+        return !MayBeginWith(lease, now) ? (ElectionReasons.OutsideLeader(durations.Longest), false)
+            : (AreGoneLeadersOver(now, lease!.Value) ? ElectionReasons.Electing : ElectionReasons.EndedLeader, true);
     }
 
     // Others may lead from now on. So no work of a term may run, unless the time of the term is over.
@@ -325,6 +327,9 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         Dictionary<T, Moment> ends, Func<T, NodeId> nodeOf, Moment now, QuorumLease lease)
         where T : notnull =>
         ends.All(entry => entry.Value <= now || !lease.Members.Contains(nodeOf(entry.Key)));
+
+    private bool AreGoneLeadersOver(Moment now, QuorumLease lease) =>
+        now >= _goneBefore && AreOver(_gone, static node => node, now, lease);
 
     // Whether the lease is of the ring whose messages and members were read last. It says nothing about others.
     private bool IsOfRing(QuorumLease? lease, Moment now) => lease is { } one && one.Ring == _ring && now < one.End;

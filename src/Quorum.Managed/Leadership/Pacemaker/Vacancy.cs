@@ -3,6 +3,8 @@ namespace Quorum.Managed;
 // Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
 internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupLookup groups, IElectionReports reports)
 {
+    private const string NotChosen = "Pacemaker has not chosen this node";
+
     private bool _hasPacemakerRun;
     private bool _wasVacant;
 
@@ -41,7 +43,7 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupL
     // Reports the last look. A Pacemaker that is missing from the start is an error. One that stops is only a wait.
     public void Report()
     {
-        reports.Waits(_hasPacemakerRun ? _reason : null);
+        reports.Waits(_hasPacemakerRun ? _reason ?? NotChosen : null, isOrdinary: _reason is null);
         reports.Fails(_hasPacemakerRun ? null : new InvalidOperationException(_reason + "."));
     }
 }
