@@ -55,6 +55,15 @@ internal sealed partial class Plot
         await Scheduler.Sleep(duration);
     }
 
+    // The leader's node is back long before its lease duration is over.
+    private async Task SoonBackAsync()
+    {
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        Fault fault = Chance.Of(Fault.DaemonDies, Fault.DaemonDies, Fault.PowerOff, Fault.DaemonStops, Fault.CutOff);
+        faults.Apply(fault, node, Chance.UpTo(Timing.Token) + (fault == Fault.CutOff ? Timing.Exclusion : Glance));
+        await UntilAsync(() => Scheduler.Now > faults.RepairedAt + Glance + Glance && world.Checker.IsWell);
+    }
+
     // A node of a cluster with a quorum device stays off until the others must have their leases and their leader.
     private async Task OneDownAsync()
     {

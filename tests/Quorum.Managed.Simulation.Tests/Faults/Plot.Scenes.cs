@@ -26,6 +26,7 @@ internal sealed partial class Plot
             .. Times(150, isFirst && hasSides && setup.Durations.All(one => one >= setup.LongEnough), OutlastAsync),
             .. Times(20, hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
             .. Times(20, Cluster.Nodes.Length == 3 && setup.LongestDuration > Timing.Exclusion, ComebackAsync),
+            .. Times(30, hasSides && setup.LongestDuration > Timing.Exclusion, SoonBackAsync),
             .. Times(10, hasSides && setup.Configuration.Option == VoteOption.Device, OneDownAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
