@@ -48,8 +48,8 @@ public sealed record RunWhileQuorateOptions
     // Whether the grace depends on the cluster's timeouts.
     internal bool FitsGrace => Strict && _grace.Given is null;
 
-    // leastLeft: what the lease has left just before it is renewed; null if that is not known.
-    internal TimeSpan GraceFor(TimeSpan? leastLeft) => FitsGrace ? DefaultGrace.For(leastLeft, Grace) : Grace;
+    // minRemaining: what the lease has left just before it is renewed; null if that is not known.
+    internal TimeSpan GraceFor(TimeSpan? minRemaining) => FitsGrace ? DefaultGrace.For(minRemaining, Grace) : Grace;
 
     internal void Validate(QuorumAssurance assurance)
     {

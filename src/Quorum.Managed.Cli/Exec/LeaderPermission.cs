@@ -42,10 +42,10 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     public override int MissingCode => Error is null ? ExitCodes.NotQuorate : ExitCodes.Unknown;
 
-    public override SafeHandle? Presence => _term?.Term.Presence;
+    public override SafeHandle? GroupSocket => _term?.Term.GroupSocket;
 
     // A process that is suspended cannot let go. Pacemaker waits for it, and then has the node fenced.
-    public override string? WhyNotSuspend => (_term ?? Next) is { } term && term.RenewEnd() is null
+    public override string? WhyNotSuspend => (_term ?? Next) is { Term.Expires: false }
         ? $"not suspended: this node would be fenced when Pacemaker moves {election.Name}"
         : null;
 
@@ -55,7 +55,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // This process leads, and exec has not taken the term yet.
     private SharedTerm? Next => _next is { IsCompletedSuccessfully: true } next ? next.Result : null;
 
-    private StopPlan Plan => StopPlan.ForTerm(grace, _term?.LeastLeft);
+    private StopPlan Plan => StopPlan.ForTerm(grace, _term?.MinRemaining);
 
     public override void Start(Action changed)
     {
@@ -87,7 +87,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     public override string? Refusal(Moment now)
     {
         InvalidOperationException? refused = _next?.Exception?.InnerException as InvalidOperationException;
-        TimeSpan? least = (refused?.InnerException as ShortTermException)?.LeastLeft ?? _term?.LeastLeft;
+        TimeSpan? least = (refused?.InnerException as ShortTermException)?.MinRemaining ?? _term?.MinRemaining;
         return StopPlan.ForTerm(grace, least).Refusal("the election " + election.Name) ?? refused?.Message;
     }
 

@@ -40,7 +40,7 @@ internal abstract class Permission : IDisposable
     public abstract int MissingCode { get; }
 
     // Other nodes may act once this descriptor is closed. Null if nobody waits for that.
-    public virtual SafeHandle? Presence => null;
+    public virtual SafeHandle? GroupSocket => null;
 
     // Why exec must not be suspended now, for example by Ctrl-Z. Null if it may be.
     public virtual string? WhyNotSuspend => null;

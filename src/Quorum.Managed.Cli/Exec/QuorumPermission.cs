@@ -36,7 +36,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
 
     private Moment LeaseEnd => _snapshot.LeasedUntil ?? default;
 
-    private StopPlan Plan => new(grace, _period?.LeastLeft);
+    private StopPlan Plan => new(grace, _period?.MinRemaining);
 
     public override void Start(Action changed)
     {

@@ -1,25 +1,25 @@
 namespace Quorum.Managed.Cli;
 
 // How a command is stopped before a lease or an elected term ends: SIGTERM, the grace, SIGKILL, and KillTime.
-// GivenGrace: from the command line. LeastLeft: what the lease or the term has left just before it is renewed; null
+// GivenGrace: from the command line. MinRemaining: what the lease or the term has left just before it is renewed; null
 // while the cluster's timeouts are not known.
-internal readonly record struct StopPlan(TimeSpan? GivenGrace, TimeSpan? LeastLeft)
+internal readonly record struct StopPlan(TimeSpan? GivenGrace, TimeSpan? MinRemaining)
 {
     // The time that is reserved for SIGKILL to take effect.
     public static readonly TimeSpan KillTime = TimeSpan.FromMilliseconds(100);
 
     public static readonly TimeSpan LongestDefaultGrace = TimeSpan.FromSeconds(1);
 
-    public TimeSpan Grace => GivenGrace ?? DefaultGrace.For(LeastLeft, LongestDefaultGrace, Spare);
+    public TimeSpan Grace => GivenGrace ?? DefaultGrace.For(MinRemaining, LongestDefaultGrace, Spare);
 
-    // What the default grace must leave of LeastLeft.
+    // What the default grace must leave of MinRemaining.
     private TimeSpan Spare { get; init; } = KillTime + ExecMachine.TickInterval;
 
     // The end of an elected term moves on with the clock, and the guard learns of that only with each tick of exec.
-    public static StopPlan ForTerm(TimeSpan? givenGrace, TimeSpan? leastLeft)
+    public static StopPlan ForTerm(TimeSpan? givenGrace, TimeSpan? minRemaining)
     {
-        TimeSpan betweenTicks = ElectionRule.Longest - ExecMachine.TickInterval;
-        return new StopPlan(givenGrace, leastLeft > betweenTicks ? betweenTicks : leastLeft)
+        TimeSpan betweenTicks = ElectionRule.MaxRemaining - ExecMachine.TickInterval;
+        return new StopPlan(givenGrace, minRemaining > betweenTicks ? betweenTicks : minRemaining)
         {
             Spare = DefaultGrace.SpareOfTerm,
         };
@@ -28,12 +28,12 @@ internal readonly record struct StopPlan(TimeSpan? GivenGrace, TimeSpan? LeastLe
     public RunTime RunTimeUntil(Moment end) => new(end - KillTime - Grace, end - KillTime);
 
     // If less time is left than the usual minimum, the period is running out: the command would get SIGTERM at once.
-    public bool CanStart(TimeSpan left) => left >= LeastLeft;
+    public bool CanStart(TimeSpan left) => left >= MinRemaining;
 
     // Why the command can never be ended in time, or null. period: its name.
     public string? Refusal(string period)
     {
-        if (LeastLeft is not { } least || Grace + KillTime < least)
+        if (MinRemaining is not { } least || Grace + KillTime < least)
         {
             return null;
         }

@@ -26,7 +26,7 @@ internal interface IActingPeriod
 
     // How far away the end is just before it moves on, at the least. Work that needs more time to stop would be cancelled
     // while all is well. Null without an end, and while the cluster's timeouts are not known.
-    TimeSpan? LeastLeft { get; }
+    TimeSpan? MinRemaining { get; }
 
     // Keeps the tokens of finished work until the period is lost. Null if others may act as soon as the work has finished.
     FinishedWork? Finished { get; }

@@ -25,7 +25,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
 
     public bool IsSimulated { get; } = core.IsSimulated;
 
-    public TimeSpan? LeastLeft => core.Facts.LeastLeaseLeft;
+    public TimeSpan? MinRemaining => core.Facts.MinLeaseRemaining;
 
     public FinishedWork Finished { get; } = new();
 

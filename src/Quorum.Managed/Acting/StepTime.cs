@@ -56,7 +56,7 @@ internal static class StepTime
         return WaitAsync(
             step,
             () => monitor.LeaseRemaining,
-            () => periods?.Period?.Period.LeastLeft,
+            () => periods?.Period?.Period.MinRemaining,
             periods?.Time ?? TimeProvider.System,
             cancellationToken);
     }

@@ -24,7 +24,7 @@ internal sealed class AutomaticSource(
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
                 // Pacemaker has appeared. Writes of an elected leader that has just been killed may be under way.
-                await Task.Delay(ElectionRule.Longest, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(ElectionRule.MaxRemaining, time, cancellationToken).ConfigureAwait(false);
                 _isPacemakers = true;
             }
         }

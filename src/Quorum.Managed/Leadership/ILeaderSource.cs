@@ -41,22 +41,27 @@ internal interface ILeaderTerm
 
     DateTimeOffset Since { get; }
 
-    // As IActingPeriod has it. Null without an end.
-    TimeSpan? LeastLeft { get; }
+    // Whether the term ends by itself unless it is renewed. Otherwise others wait for EndAsync, however long it takes.
+    bool Expires => MinRemaining is not null;
+
+    // What the term has left just before it is renewed, at the least. Null if it does not expire.
+    TimeSpan? MinRemaining { get; }
 
     // Cancelled when the term is over or must end. The work is told earlier, the grace before the end.
     CancellationToken Lost { get; }
 
-    // As IActingPeriod has them.
+    // Whether a user can have learnt of the loss. That can be a moment before Lost is cancelled.
     bool IsLost => Lost.IsCancellationRequested;
 
+    // Whether a fake, or a simulator in this process, has given the term.
     bool IsSimulated { get; }
 
     // Why the term is lost or its end is near, and what helps: a clause in lower case, without a full stop at its end.
     // Ask when the work is told to stop, because a late renewal removes the reason. Null if the source knows none.
     string? EndReason => null;
 
-    // As IActingPeriod has it, by the election's clock. Null if others wait for EndAsync, however long it takes.
+    // Counts every renewal that has arrived, and returns when others may lead if this process hears nothing more. Ends
+    // a term whose time is over. Null if the term does not expire.
     Moment? RenewEnd();
 
     // Called once, when no work of this term runs any more. Others may lead from then on. Does not throw, and leaves
@@ -66,5 +71,5 @@ internal interface ILeaderTerm
 
     // While this descriptor is open anywhere, others see this process in the group of the leader, also after its death. A
     // process that works for this one holds a copy, and lets go when it has ended. Null if there is none.
-    SafeHandle? Presence => null;
+    SafeHandle? GroupSocket => null;
 }

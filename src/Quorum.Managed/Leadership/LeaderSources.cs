@@ -27,10 +27,10 @@ internal static class LeaderSources
         }
     }
 
-    // The socket by whose end corosync learns that this process has left the group: see ILeaderTerm.Presence. Over
+    // The socket by whose end corosync learns that this process has left the group: see ILeaderTerm.GroupSocket. Over
     // sockets (qb_ipc_type: socket) there is none that could be given away. None is needed there: Pacemaker does not
     // run, and an elected term ends by its time.
-    public static SafeHandle? PresenceIn(CpgConnection group)
+    public static SafeHandle? GroupSocketOf(CpgConnection group)
     {
         try
         {

@@ -126,7 +126,7 @@ internal sealed class SharedTerm : IActingPeriod
 
     public bool IsSimulated => Term.IsSimulated;
 
-    public TimeSpan? LeastLeft => Term.LeastLeft;
+    public TimeSpan? MinRemaining => Term.MinRemaining;
 
     // Another process may lead when the work has finished.
     public FinishedWork? Finished => null;
@@ -139,7 +139,7 @@ internal sealed class SharedTerm : IActingPeriod
 
     public bool IsCalledByWork => Working.Value == this;
 
-    // Set before the last user leaves. See ILeaderTerm.EndAsync.
+    // The work was stopped only because the end was near, and is to start again. Set before the last user leaves.
     public bool StaysCandidate { get; set; }
 
     public bool TryEnter()

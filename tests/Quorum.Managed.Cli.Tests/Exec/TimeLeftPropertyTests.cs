@@ -23,9 +23,9 @@ public sealed class TimeLeftPropertyTests
     // A grace or a step: of any length, and within a moment of the limits.
     private static readonly Gen<(Cluster Cluster, TimeSpan Time)> Times = Clusters.SelectMany(static cluster =>
         Gen.OneOf(
-            Gen.Long[0, cluster.LeastLeft.Ticks * 2],
-            Gen.Long[-100, 100].Select(ticks => cluster.LeastLeft.Ticks + ticks),
-            Gen.Long[0, 200 * Millisecond.Ticks].Select(ticks => Math.Max(0, cluster.LeastLeft.Ticks - ticks)))
+            Gen.Long[0, cluster.MinRemaining.Ticks * 2],
+            Gen.Long[-100, 100].Select(ticks => cluster.MinRemaining.Ticks + ticks),
+            Gen.Long[0, 200 * Millisecond.Ticks].Select(ticks => Math.Max(0, cluster.MinRemaining.Ticks - ticks)))
         .Select(ticks => (cluster, new TimeSpan(ticks))));
 
     [Test]
@@ -36,7 +36,7 @@ public sealed class TimeLeftPropertyTests
                 StopPlan plan = cluster.Plan(grace: null);
                 Assert.That(plan.Refusal("it"), Is.Null);
                 Assert.That(plan.Grace, Is.InRange(StopPlan.KillTime, StopPlan.LongestDefaultGrace));
-                Assert.That(TimeUntilSigterm(plan, cluster.LeastLeft), Is.GreaterThan(ExecMachine.TickInterval));
+                Assert.That(TimeUntilSigterm(plan, cluster.MinRemaining), Is.GreaterThan(ExecMachine.TickInterval));
             },
             iter: Iterations);
 
@@ -49,7 +49,7 @@ public sealed class TimeLeftPropertyTests
     {
         Cluster cluster = new(tokenMilliseconds, ConsensusFactor: 1.2, Retransmits: 4, IsTerm: false);
         TimeSpan usual = TimeSpan.FromSeconds(seconds);
-        Assert.That(DefaultGrace.For(cluster.LeastLeft, usual), Is.EqualTo(usual));
+        Assert.That(DefaultGrace.For(cluster.MinRemaining, usual), Is.EqualTo(usual));
         Assert.That(cluster.Plan(grace: null).Grace, Is.EqualTo(StopPlan.LongestDefaultGrace));
     }
 
@@ -67,9 +67,9 @@ public sealed class TimeLeftPropertyTests
             {
                 HealthyPeriod period = new(cluster);
                 Assert.That(plan.CanStart(period.RenewEnd()!.Value - period.Time.Now()));
-                Assert.That(TimeUntilSigterm(plan, cluster.LeastLeft), Is.GreaterThan(TimeSpan.Zero));
+                Assert.That(TimeUntilSigterm(plan, cluster.MinRemaining), Is.GreaterThan(TimeSpan.Zero));
                 Assert.That(
-                    TimeUntilSigterm(plan, cluster.MostLeft),
+                    TimeUntilSigterm(plan, cluster.MaxSeenRemaining),
                     Is.GreaterThan(ExecMachine.TickInterval),
                     "the guard hears of a renewal only with the next tick");
             }
@@ -93,8 +93,8 @@ public sealed class TimeLeftPropertyTests
     public Task Strict_work_without_a_grace_of_its_own_starts() => Clusters.SampleAsync(
         static async cluster =>
         {
-            TimeSpan grace = new RunWhileQuorateOptions { Strict = true }.GraceFor(cluster.LeastLeft);
-            Assert.That(grace, Is.GreaterThanOrEqualTo(Millisecond).And.LessThan(cluster.LeastLeft));
+            TimeSpan grace = new RunWhileQuorateOptions { Strict = true }.GraceFor(cluster.MinRemaining);
+            Assert.That(grace, Is.GreaterThanOrEqualTo(Millisecond).And.LessThan(cluster.MinRemaining));
             Assert.That(await RunWorkAsync(cluster, grace), Is.True);
         },
         iter: Iterations);
@@ -103,7 +103,7 @@ public sealed class TimeLeftPropertyTests
     public Task Work_is_refused_or_starts_without_waiting() => Times.SampleAsync(
         static async (cluster, grace) =>
         {
-            if (grace < cluster.LeastLeft)
+            if (grace < cluster.MinRemaining)
             {
                 Assert.That(await RunWorkAsync(cluster, grace), Is.True);
             }
@@ -121,9 +121,9 @@ public sealed class TimeLeftPropertyTests
         {
             HealthyPeriod period = new(cluster);
             Task wait = StepTime.WaitAsync(
-                step, () => period.RenewEnd() - period.Time.Now(), () => period.LeastLeft, period.Time, default);
+                step, () => period.RenewEnd() - period.Time.Now(), () => period.MinRemaining, period.Time, default);
             bool isRefused = wait.Exception?.InnerException is InvalidOperationException;
-            Assert.That(isRefused, Is.EqualTo(step >= cluster.LeastLeft));
+            Assert.That(isRefused, Is.EqualTo(step >= cluster.MinRemaining));
             Assert.That(wait.IsCompletedSuccessfully, Is.EqualTo(!isRefused));
         },
         iter: Iterations);
@@ -146,13 +146,15 @@ public sealed class TimeLeftPropertyTests
     // IsTerm: the period is an elected term, and not the lease alone.
     private sealed record Cluster(int TokenMilliseconds, double ConsensusFactor, int Retransmits, bool IsTerm)
     {
-        public TimeSpan LeastLeft => IsTerm ? ElectionRule.LeastLeft(Lease().LeastLeft) : Lease().LeastLeft!.Value;
+        public TimeSpan MinRemaining =>
+            IsTerm ? ElectionRule.MinRemaining(Lease().MinRemaining) : Lease().MinRemaining!.Value;
 
         // Just after a renewal.
-        public TimeSpan MostLeft =>
-            IsTerm && ElectionRule.Longest < Lease().Lease ? ElectionRule.Longest : Lease().Lease;
+        public TimeSpan MaxSeenRemaining =>
+            IsTerm && ElectionRule.MaxRemaining < Lease().Lease ? ElectionRule.MaxRemaining : Lease().Lease;
 
-        public StopPlan Plan(TimeSpan? grace) => IsTerm ? StopPlan.ForTerm(grace, LeastLeft) : new(grace, LeastLeft);
+        public StopPlan Plan(TimeSpan? grace) =>
+            IsTerm ? StopPlan.ForTerm(grace, MinRemaining) : new(grace, MinRemaining);
 
         // corosync derives its other timeouts like this.
         private LeaseTiming Lease()
@@ -180,11 +182,11 @@ public sealed class TimeLeftPropertyTests
 
         public bool IsSimulated => true;
 
-        public TimeSpan? LeastLeft => cluster.LeastLeft;
+        public TimeSpan? MinRemaining => cluster.MinRemaining;
 
         public FinishedWork? Finished => null;
 
-        public Moment? RenewEnd() => Time.Now() + cluster.MostLeft;
+        public Moment? RenewEnd() => Time.Now() + cluster.MaxSeenRemaining;
     }
 
     // Each reading is 20 us after the one before. Its timers never fire.

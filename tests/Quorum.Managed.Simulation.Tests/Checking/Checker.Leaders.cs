@@ -27,7 +27,7 @@ internal sealed partial class Checker
 
     // Half of what a term has left at the least, and at most 1 s.
     private TimeSpan LeastDefaultGrace =>
-        TimeSpan.FromSeconds(Math.Min(world.Setup.LeastLeaseLeft.TotalSeconds / 2, 1) - 0.002);
+        TimeSpan.FromSeconds(Math.Min(world.Setup.MinLeaseRemaining.TotalSeconds / 2, 1) - 0.002);
 
     // ResignAsync has completed. running: the work that ran when it was called.
     public static void Resigned(UserProcess process, bool isByWork, Stint?[] running) => Require(

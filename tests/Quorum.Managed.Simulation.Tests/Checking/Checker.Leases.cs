@@ -80,7 +80,7 @@ internal sealed partial class Checker
 
         // The longest Grace rests on it.
         Require(
-            before is not { YesEnds.Ticks: > 0 } || before.End - Now > world.Setup.LeastLeaseLeft - (Slack / 4)
+            before is not { YesEnds.Ticks: > 0 } || before.End - Now > world.Setup.MinLeaseRemaining - (Slack / 4)
                 || !IsCalm(client),
             $"the lease of {process} has only {before?.End - Now} left while all is well");
         Require(

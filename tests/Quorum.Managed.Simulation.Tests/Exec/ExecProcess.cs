@@ -19,7 +19,7 @@ internal sealed class ExecProcess : UserProcess
         : base(world, node, number)
     {
         IsStrict = MonitorOptions?.Assurance == QuorumAssurance.Leased;
-        TimeSpan least = world.Setup.LeastLeaseLeft;
+        TimeSpan least = world.Setup.MinLeaseRemaining;
         GivenGrace = Chance.OneIn(2) || least < TimeSpan.FromSeconds(0.5) ? null
             : TimeSpan.FromSeconds(Math.Min(least.TotalSeconds, 2) * Chance.Between(0.2, 0.6));
         TimeSpan grace = GivenGrace ?? (IsStrict ? TimeSpan.FromSeconds(1) : UsualGrace);

@@ -20,7 +20,7 @@ internal sealed class Setup
             ? timing.Times(Chance.Of(0.8, timing.Token.TotalSeconds >= 3 ? 0.4 : 0.8, 1.25))
             : timing;
         (Shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
-        LeastLeaseLeft = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Shortest.Retransmit * 2.7);
+        MinLeaseRemaining = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Shortest.Retransmit * 2.7);
 
         ShortestPairInterval =
             new TimeSpan(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
@@ -67,7 +67,7 @@ internal sealed class Setup
     public Timing Longest { get; }
 
     // What a lease has left just before it is renewed, at the least. A grace must be shorter.
-    public TimeSpan LeastLeaseLeft { get; }
+    public TimeSpan MinLeaseRemaining { get; }
 
     // A lease sends a pair of messages this often, at the most.
     public TimeSpan ShortestPairInterval { get; }

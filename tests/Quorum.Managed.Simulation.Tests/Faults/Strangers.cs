@@ -57,16 +57,16 @@ internal static class Strangers
     private static (uint Process, byte[] Message) ToCandidates()
     {
         long later = Machine.TrueWallClock.ToUnixTimeMilliseconds() + 5000;
-        byte[] idle = new ElectionMessage(ElectionWord.Idle, 1, 1, 0).ToBytes();
+        byte[] idle = new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0).ToBytes();
         return Chance.Of<(uint, byte[])>(
             (Noise, []),
-            (Elder, new ElectionMessage(ElectionWord.Idle, 1, later + 1, later).ToBytes()),
-            (Elder, new ElectionMessage(ElectionWord.Idle, 1, 1, later).ToBytes()),
+            (Elder, new ElectionMessage(ElectionMessageKind.Idle, 1, later + 1, later).ToBytes()),
+            (Elder, new ElectionMessage(ElectionMessageKind.Idle, 1, 1, later).ToBytes()),
             (Noise, [.. idle.Reverse()]),
             (NewerVersion, idle[..Chance.Of(4, 6, 31)]),
             (NewerVersion, [.. idle[..4], 2, .. idle[5..]]),
             (NewerVersion, [.. idle[..5], Chance.Of<byte>(0, 4, 255), .. idle[6..]]),
-            (Liar, new ElectionMessage(ElectionWord.Idle, 1, long.MaxValue - 1, long.MaxValue - 1).ToBytes()),
-            (Liar, new ElectionMessage(ElectionWord.Idle, 1, -1, -1).ToBytes()));
+            (Liar, new ElectionMessage(ElectionMessageKind.Idle, 1, long.MaxValue - 1, long.MaxValue - 1).ToBytes()),
+            (Liar, new ElectionMessage(ElectionMessageKind.Idle, 1, -1, -1).ToBytes()));
     }
 }

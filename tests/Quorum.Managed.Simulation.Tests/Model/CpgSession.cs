@@ -122,10 +122,10 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         if (id == CpgMulticastRequest.Id)
         {
             byte[] message = CpgMulticastRequest.Read(request).Message.ToArray();
-            ElectionWord? word = Client.Candidate == this ? ElectionMessage.Read(message)?.Word : null;
+            ElectionMessageKind? kind = Client.Candidate == this ? ElectionMessage.Read(message)?.Kind : null;
             Checker.Sends(this, message);
             (LastMessage, SentAt) = (message, Scheduler.Now);
-            if (word == ElectionWord.Claim)
+            if (kind == ElectionMessageKind.Claim)
             {
                 Checker.Claims(this);
                 (Client.NewNodesBeforeClaimAt, Client.MessagesBack) = (_newNodesAt, 0);
@@ -133,8 +133,8 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
             (GroupMember sender, Moment now) = (_self!.Value, Scheduler.Now);
 
-            Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, word, now), word is not null || IsOfLease);
-            if (word == ElectionWord.Lead)
+            Daemon.Totem.Send(daemon => Deliver(daemon, sender, message, kind, now), kind is not null || IsOfLease);
+            if (kind == ElectionMessageKind.Lead)
             {
                 Daemon.Node.Cluster.Note(Occasion.LeaderSpeaks, Daemon.Node);
             }
@@ -234,9 +234,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         return CorosyncError.Ok;
     }
 
-    private void Deliver(Daemon daemon, GroupMember sender, byte[] message, ElectionWord? word, Moment sentAt)
+    private void Deliver(Daemon daemon, GroupMember sender, byte[] message, ElectionMessageKind? kind, Moment sentAt)
     {
-        if (daemon == Daemon && word == ElectionWord.Claim)
+        if (daemon == Daemon && kind == ElectionMessageKind.Claim)
         {
             Client.ClaimAudience =
             [
@@ -248,12 +248,12 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
         foreach (Session session in daemon.Sessions)
         {
-            bool holds = session == this && word is ElectionWord.Claim or ElectionWord.Lead;
+            bool holds = session == this && kind is ElectionMessageKind.Claim or ElectionMessageKind.Lead;
             (session as CpgSession)?.TellMessage(
                 sender,
                 message,
                 holds ? () => (Client.HeldSince, Client.MessagesBack) = (sentAt, Client.MessagesBack + 1)
-                : word == ElectionWord.Lead ? () => session.Client.LeadersHeard.Add(this)
+                : kind == ElectionMessageKind.Lead ? () => session.Client.LeadersHeard.Add(this)
                 : null);
         }
     }

@@ -62,11 +62,11 @@ internal sealed class Job
         (Process, Leads) = (process, leads);
         Setup setup = process.World.Setup;
         Restarts = process is HostedProcess || !Chance.OneIn(8);
-        TimeSpan fitting = Min(setup.LeastLeaseLeft, TimeSpan.FromSeconds(2)) * Chance.Between(0.3, 0.6);
+        TimeSpan fitting = Min(setup.MinLeaseRemaining, TimeSpan.FromSeconds(2)) * Chance.Between(0.3, 0.6);
         if (leads)
         {
             LeaderOptions = new() { Grace = Chance.OneIn(3) ? fitting : null, Restart = Restarts };
-            LeastGrace = LeaderOptions.Grace ?? Min(setup.LeastLeaseLeft / 2, TimeSpan.FromSeconds(1));
+            LeastGrace = LeaderOptions.Grace ?? Min(setup.MinLeaseRemaining / 2, TimeSpan.FromSeconds(1));
             MostGrace = LeaderOptions.Grace ?? TimeSpan.FromSeconds(setup.PacemakerStart is null ? 1 : 5);
         }
         else
@@ -240,7 +240,8 @@ internal sealed class Job
             return true;
         }
 
-        (TimeSpan step, Moment began) = (LeastGrace < World.Setup.LeastLeaseLeft ? LeastGrace : default, Scheduler.Now);
+        (TimeSpan step, Moment began) =
+            (LeastGrace < World.Setup.MinLeaseRemaining ? LeastGrace : default, Scheduler.Now);
         if (Chance.OneIn(8) && (!Leads || stint.Source == LeaderSource.Election))
         {
             TimeSpan tooLong = World.Setup.Longest.Consensus;

@@ -75,7 +75,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         SharedTerm term = await LeadAsync(election);
 
         await using CpgConnection older = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await older.SendAsync(new ElectionMessage(ElectionWord.Idle, 1, 1, 0).ToBytes());
+        await older.SendAsync(new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0).ToBytes());
         await Wait.UntilAsync(() => !warnings.IsEmpty, "the warning");
         term.Leave();
         Assert.That(warnings.Single(), Does.Contain("node 2 has the default").And.Contain("600 s"));

@@ -30,7 +30,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     public async Task Member_answers_a_newcomer_at_once_and_ends_if_it_is_no_candidate_for_a_second()
     {
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await HearAsync(witness, ElectionWord.Idle);
+        await HearAsync(witness, ElectionMessageKind.Idle);
         await TimerAsync(0.1);
         Assert.That(_member.IsRunning);
         await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
@@ -80,7 +80,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Time.Jump(TimeSpan.FromMinutes(1));
         await PassUntilAsync(() => first.IsLost, "the loss");
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        _ = await PassUntilAsync(HearAsync(witness, ElectionWord.Lead, times: 4), "its messages that it leads");
+        _ = await PassUntilAsync(HearAsync(witness, ElectionMessageKind.Lead, times: 4), "its messages that it leads");
 
         ElectionTerm second = await LeadAsync();
         Assert.That(second.Token, Is.GreaterThan(first.Token));
@@ -95,9 +95,9 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await term.EndAsync(staysCandidate: false);
 
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await HearAsync(witness, ElectionWord.Idle);
+        await HearAsync(witness, ElectionMessageKind.Idle);
         await using CpgConnection newcomer = await JoinAsync(3, ElectionGroups.Candidates(Name));
-        await HearAsync(newcomer, ElectionWord.Idle);
+        await HearAsync(newcomer, ElectionMessageKind.Idle);
         await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
     }
 
@@ -154,7 +154,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         Task leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await HearAsync(witness, ElectionWord.Idle);
+        await HearAsync(witness, ElectionMessageKind.Idle);
 
         IDisposable hang = Nodes[1].Inject(SimulatorFault.FlowControl());
         await using CpgConnection newcomer = await JoinAsync(3, ElectionGroups.Candidates(Name));
@@ -163,7 +163,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await PassUntilAsync(() => Time.IsArmed(Second, Second), "the next attempt");
         hang.Dispose();
 
-        await HearAsync(newcomer, ElectionWord.Idle);
+        await HearAsync(newcomer, ElectionMessageKind.Idle);
         await _member.DisposeAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
@@ -187,7 +187,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     public async Task Leader_of_Pacemaker_on_a_node_that_has_gone_delays_no_claim()
     {
         AddMemberOfMissingNode(ElectionGroups.NamedByPacemaker(Name));
-        Assert.That((await LeadAsync()).Presence, Is.Not.Null);
+        Assert.That((await LeadAsync()).GroupSocket, Is.Not.Null);
     }
 
     [Test]
@@ -222,7 +222,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
 
         CpgNotification next = await Wait.ForAsync(
             witness.ReadNotificationsAsync(),
-            static one => one is CpgGroupChanged { Left.Count: > 0 } || Says(one, ElectionWord.Claim),
+            static one => one is CpgGroupChanged { Left.Count: > 0 } || Says(one, ElectionMessageKind.Claim),
             "its claim or its end");
         Assert.That(next, Is.InstanceOf<CpgGroupChanged>());
     }
@@ -248,7 +248,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Time.Jump(TimeSpan.FromMinutes(1));
         await PassUntilAsync(() => first.IsLost, "the loss");
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        _ = await PassUntilAsync(HearAsync(witness, ElectionWord.Lead, times: 4), "its messages that it leads");
+        _ = await PassUntilAsync(HearAsync(witness, ElectionMessageKind.Lead, times: 4), "its messages that it leads");
 
         ulong seen = first.Token * 2;
         Task<ElectionTerm?> leading = _member.LeadAsync(new(seen, null, _reports), CancellationToken.None);
@@ -310,8 +310,8 @@ public sealed class ElectionMemberTests : SimulatorFixture
     public async Task End_that_is_read_while_the_connection_ends_is_within_the_wait_of_the_others([Values] bool isEarly)
     {
         ElectionTerm term = await LeadAsync();
-        Moment othersLead = Time.Now() + ElectionRule.Longest;
-        using Socket socket = new(new SafeSocketHandle(term.Presence!.DangerousGetHandle(), ownsHandle: false));
+        Moment othersLead = Time.Now() + ElectionRule.MaxRemaining;
+        using Socket socket = new(new SafeSocketHandle(term.GroupSocket!.DangerousGetHandle(), ownsHandle: false));
         _clock.InterruptAt(0);
         _ = term.RenewEnd();
 
@@ -336,13 +336,13 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(memory.Recall(Time.GetUtcNow(), Time.Now()).HighestToken, Is.EqualTo(term.Token));
     }
 
-    private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionWord word, int times = 1) =>
-        Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, word) && --times == 0, $"the message {word}");
+    private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionMessageKind kind, int times = 1) =>
+        Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, kind) && --times == 0, $"the message {kind}");
 
-    private static bool Says(CpgNotification notification, ElectionWord word) =>
-        notification is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Word == word;
+    private static bool Says(CpgNotification notification, ElectionMessageKind kind) =>
+        notification is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Kind == kind;
 
-    private bool IsRenewed(ElectionTerm term) => term.RenewEnd() - Time.Now() == ElectionRule.Longest;
+    private bool IsRenewed(ElectionTerm term) => term.RenewEnd() - Time.Now() == ElectionRule.MaxRemaining;
 
     // The clock stands still afterwards. On a busy machine it may have run ahead, and a term is over by then.
     private async Task<ElectionTerm> LeadAsync()

@@ -133,7 +133,7 @@ public sealed class HungLeaderTests : SimulatorFixture
 
         public DateTimeOffset Since => DateTimeOffset.UnixEpoch;
 
-        public TimeSpan? LeastLeft => null;
+        public TimeSpan? MinRemaining => null;
 
         public CancellationToken Lost => CancellationToken.None;
 

@@ -19,7 +19,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         AddMemberOfMissingNode(Key);
         AddMemberOfMissingNode(ElectionGroups.Candidates(Name));
         ILeaderTerm term = await LeadAsync();
-        Assert.That(term.Presence, Is.Not.Null);
+        Assert.That(term.GroupSocket, Is.Not.Null);
 
         await term.EndAsync(staysCandidate: false);
         Assert.That(term.IsLost);
@@ -30,11 +30,11 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Term_is_lost_with_its_daemon_and_its_process_joins_the_group_again()
     {
         ILeaderTerm term = await LeadAsync();
-        SafeHandle first = term.Presence!;
+        SafeHandle first = term.GroupSocket!;
         Nodes.Cluster.Kill(1);
-        await Wait.UntilAsync(() => term.IsLost && term.Presence is null && first.IsClosed, "the loss");
+        await Wait.UntilAsync(() => term.IsLost && term.GroupSocket is null && first.IsClosed, "the loss");
         Nodes.Cluster.Join(1);
-        await PassUntilAsync(() => term.Presence is not null, "the next join");
+        await PassUntilAsync(() => term.GroupSocket is not null, "the next join");
         await term.EndAsync(staysCandidate: false);
     }
 
@@ -81,14 +81,14 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await using CpgConnection overSockets = await CpgConnection.ConnectAsync(PatientOptions.At(node.Endpoint));
         CpgConnection closed = await CpgConnection.ConnectAsync(At(1));
         await closed.DisposeAsync();
-        Assert.That(new[] { overSockets, closed }.Select(LeaderSources.PresenceIn), Has.All.Null);
+        Assert.That(new[] { overSockets, closed }.Select(LeaderSources.GroupSocketOf), Has.All.Null);
     }
 
     [Test]
     public async Task Term_is_lost_when_only_the_connection_of_its_group_ends()
     {
         ILeaderTerm term = await LeadAsync();
-        SafeHandle? first = term.Presence;
+        SafeHandle? first = term.GroupSocket;
         lock (Nodes.Cluster.Mutex)
         {
             // An event that is too short for its kind.
@@ -97,7 +97,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         }
 
         await Wait.UntilAsync(() => term.IsLost, "the loss");
-        await PassUntilAsync(() => term.Presence is { } next && next != first, "the next join");
+        await PassUntilAsync(() => term.GroupSocket is { } next && next != first, "the next join");
         await term.EndAsync(staysCandidate: false);
     }
 
@@ -144,7 +144,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         ILeaderTerm term = await LeadPromptlyAsync();
         bool wasInGroup = false;
-        _ = term.Lost.Register(() => wasInGroup = term.Presence is { IsClosed: false });
+        _ = term.Lost.Register(() => wasInGroup = term.GroupSocket is { IsClosed: false });
         await term.EndAsync(staysCandidate: false);
         Assert.That((wasInGroup, term.EndReason), Is.EqualTo((true, (string?)null)));
     }
@@ -199,7 +199,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             }
             else if (list == 5)
             {
-                Time.Advance(ElectionRule.Longest / 2);
+                Time.Advance(ElectionRule.MaxRemaining / 2);
                 answered = Time.Now();
             }
 
@@ -210,7 +210,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             CreateSource().LeadAsync(new(0, null, new ElectionReports()), default);
         await Time.PassUntilAsync(TimeSpan.FromMilliseconds(20), () => leading.IsCompleted, "the term");
         await (await leading).EndAsync(staysCandidate: false);
-        Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.Longest + ElectionRule.Margin));
+        Assert.That(Time.Now() - answered, Is.AtLeast(ElectionRule.MaxRemaining + ElectionRule.Margin));
     }
 
     [Test]
@@ -287,7 +287,8 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     {
         Nodes[1].SetKey(Key, Chosen);
         PacemakerSource source = CreateSource();
-        return PassUntilAsync(source.LeadAsync(new(0, null, new ElectionReports()), CancellationToken.None), "the term");
+        return PassUntilAsync(
+            source.LeadAsync(new(0, null, new ElectionReports()), CancellationToken.None), "the term");
     }
 
     private PacemakerSource CreateSource() => new(Name, OptionsAt(1), ConnectorAt(1), Time);

@@ -299,7 +299,7 @@ public sealed class PeriodWorkTests
 
         public bool IsSimulated { get; init; } = true;
 
-        public TimeSpan? LeastLeft => null;
+        public TimeSpan? MinRemaining => null;
 
         public FinishedWork? Finished { get; } = new();
 

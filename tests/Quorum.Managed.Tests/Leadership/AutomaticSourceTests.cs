@@ -75,9 +75,9 @@ public sealed class AutomaticSourceTests
         presence.Appear();
 
         Task<ILeaderTerm> first = source.LeadAsync(candidacy, CancellationToken.None);
-        Assert.That(_time.IsArmed(ElectionRule.Longest, ElectionRule.Longest));
+        Assert.That(_time.IsArmed(ElectionRule.MaxRemaining, ElectionRule.MaxRemaining));
         Assert.That(first.IsCompleted, Is.False);
-        _time.Advance(ElectionRule.Longest);
+        _time.Advance(ElectionRule.MaxRemaining);
         _ = await Wait.ForAsync(first);
         Assert.That((await Wait.ForAsync(source.LeadAsync(candidacy, CancellationToken.None))).Token, Is.EqualTo(2));
     }
@@ -97,7 +97,7 @@ public sealed class AutomaticSourceTests
 
         Task<ILeaderTerm> second = source.LeadAsync(candidacy, CancellationToken.None);
         Assert.That(second.IsCompleted, Is.False);
-        _time.Advance(ElectionRule.Longest);
+        _time.Advance(ElectionRule.MaxRemaining);
         _ = await Wait.ForAsync(second);
     }
 

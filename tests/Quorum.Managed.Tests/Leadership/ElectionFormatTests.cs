@@ -8,7 +8,7 @@ public sealed class ElectionFormatTests
     [Test]
     public void Message_has_the_bytes_that_other_versions_expect()
     {
-        ElectionMessage claim = new(ElectionWord.Claim, 7, 0x102, 0x304);
+        ElectionMessage claim = new(ElectionMessageKind.Claim, 7, 0x102, 0x304);
 
         Assert.That(claim.ToBytes(), Is.EqualTo(Bytes(Claim)));
         Assert.That(ElectionMessage.Read(Bytes(Claim)), Is.EqualTo(claim));
@@ -19,7 +19,7 @@ public sealed class ElectionFormatTests
     public void Lease_duration_follows_the_bytes_that_older_versions_read()
     {
         const string Added = "80D1F00800000000 0D00000000000000";
-        ElectionMessage claim = new(ElectionWord.Claim, 7, 0x102, 0x304, TimeSpan.FromSeconds(15), 13);
+        ElectionMessage claim = new(ElectionMessageKind.Claim, 7, 0x102, 0x304, TimeSpan.FromSeconds(15), 13);
 
         Assert.That(claim.ToBytes(), Is.EqualTo(Bytes(Claim + Added)));
         Assert.That(ElectionMessage.Read(Bytes(Claim + Added + "FFFF")), Is.EqualTo(claim));
@@ -36,7 +36,8 @@ public sealed class ElectionFormatTests
     [TestCase("514D656C 01000000 0700000000000000 0201000000000000 0403000000000000")]
     [TestCase("514D656C 01040000 0700000000000000 0201000000000000 0403000000000000")]
     public void Message_that_cannot_be_read_says_only_that_its_sender_may_lead(string hex) =>
-        Assert.That(ElectionMessage.Read(Bytes(hex)), Is.EqualTo(new ElectionMessage(ElectionWord.Unknown, 0, 0, 0)));
+        Assert.That(
+            ElectionMessage.Read(Bytes(hex)), Is.EqualTo(new ElectionMessage(ElectionMessageKind.Unknown, 0, 0, 0)));
 
     [TestCase("")]
     [TestCase("514D656D 01020000 0700000000000000 0201000000000000 0403000000000000")]

@@ -54,7 +54,7 @@ public sealed class ElectionRuleTests
 
         _ = Lead(rule, Leader, new QuorumLease(later, Nodes, Moment.At(long.MaxValue)));
 
-        Assert.That(_now - changed > ElectionRule.Longest, Is.EqualTo(waits));
+        Assert.That(_now - changed > ElectionRule.MaxRemaining, Is.EqualTo(waits));
     }
 
     [Test]

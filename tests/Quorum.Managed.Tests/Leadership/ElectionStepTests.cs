@@ -21,7 +21,7 @@ public sealed class ElectionStepTests
         _rule = new ElectionRule(_clock, new LeaseDurations(default)) { IsCandidate = true };
         _rule.GroupChanged(new CpgGroupChanged([Self], [Self], []), Self, At(0));
         _rule.RingChanged(Ring, Nodes, At(0));
-        Assert.That(Step(0)?.Word, Is.EqualTo(ElectionWord.Idle));
+        Assert.That(Step(0)?.Kind, Is.EqualTo(ElectionMessageKind.Idle));
     }
 
     // Members that were here before go first, and the claim is confirmed while the rest of the wait passes.
@@ -29,7 +29,7 @@ public sealed class ElectionStepTests
     public void New_member_claims_half_a_second_before_it_may_lead()
     {
         Assert.That(Step(1.59), Is.Null);
-        Assert.That(Step(1.6)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(1.6)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
@@ -37,7 +37,7 @@ public sealed class ElectionStepTests
     {
         _rule.NotSent(Step(3).GetValueOrDefault());
 
-        Assert.That(Step(3)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(3)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
@@ -45,7 +45,7 @@ public sealed class ElectionStepTests
     {
         Elect();
 
-        Assert.That(Step(8)?.Word, Is.EqualTo(ElectionWord.Idle));
+        Assert.That(Step(8)?.Kind, Is.EqualTo(ElectionMessageKind.Idle));
         Assert.That(_rule.IsLeading, Is.False);
     }
 
@@ -54,7 +54,7 @@ public sealed class ElectionStepTests
     {
         Elect();
 
-        _rule.Read(Other, new(isClaim ? ElectionWord.Claim : ElectionWord.Lead, 1, 1, 0), At(3));
+        _rule.Read(Other, new(isClaim ? ElectionMessageKind.Claim : ElectionMessageKind.Lead, 1, 1, 0), At(3));
 
         _ = Step(3);
         Assert.That(_rule.IsLeading, Is.EqualTo(isClaim));
@@ -65,10 +65,10 @@ public sealed class ElectionStepTests
     {
         Elect();
 
-        _rule.Read(Other, new(ElectionWord.Claim, 1, 1, 0), At(8));
+        _rule.Read(Other, new(ElectionMessageKind.Claim, 1, 1, 0), At(8));
 
-        Assert.That(new[] { Step(8)?.Word, Step(13)?.Word }, Has.None.EqualTo(ElectionWord.Claim));
-        Assert.That(Step(13.1)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(new[] { Step(8)?.Kind, Step(13)?.Kind }, Has.None.EqualTo(ElectionMessageKind.Claim));
+        Assert.That(Step(13.1)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
@@ -78,7 +78,7 @@ public sealed class ElectionStepTests
         _ = Step(3);
         Assert.That((_rule.IsLeading, _rule.HasLowToken), Is.EqualTo((true, false)));
 
-        _rule.Read(Other, new(ElectionWord.Idle, 1, 1, _rule.Token + 1), At(3));
+        _rule.Read(Other, new(ElectionMessageKind.Idle, 1, 1, _rule.Token + 1), At(3));
 
         Assert.That(_rule.HasLowToken, Is.True);
     }
@@ -87,7 +87,7 @@ public sealed class ElectionStepTests
     [TestCase(3000, 1999)]
     [TestCase(700, 700)]
     public void Term_has_as_little_left_as_its_lease_and_less_than_two_seconds(int? lease, int least) => Assert.That(
-        ElectionRule.LeastLeft(lease * TimeSpan.FromMilliseconds(1)), Is.EqualTo(TimeSpan.FromMilliseconds(least)));
+        ElectionRule.MinRemaining(lease * TimeSpan.FromMilliseconds(1)), Is.EqualTo(TimeSpan.FromMilliseconds(least)));
 
     [Test]
     public void Clock_runs_on_just_above_the_latest_reading_that_it_has_heard()
@@ -118,7 +118,7 @@ public sealed class ElectionStepTests
     {
         Elect();
         _rule.IsCandidate = false;
-        Assert.That(Step(3)?.Word, Is.EqualTo(ElectionWord.Idle));
+        Assert.That(Step(3)?.Kind, Is.EqualTo(ElectionMessageKind.Idle));
     }
 
     [Test]
@@ -138,7 +138,7 @@ public sealed class ElectionStepTests
     [TestCase(7, 8.1)]
     public void Leader_that_has_died_is_waited_for_until_its_term_or_its_hold_is_over(double died, double over)
     {
-        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(3));
+        _rule.Read(Other, new(ElectionMessageKind.Lead, 1, 1, 0), At(3));
         _rule.GroupChanged(new([Self], [], [Other with { Reason = CpgReason.ProcessDown }]), Self, At(died));
         Elect(at: died);
         _ = Step(over - 0.01);
@@ -173,7 +173,7 @@ public sealed class ElectionStepTests
         ElectionMessage claim = Step(3).GetValueOrDefault();
         _rule.GiveUp();
         _rule.Read(Self, claim, At(3));
-        Assert.That(Step(3)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(3)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
@@ -183,31 +183,32 @@ public sealed class ElectionStepTests
         RingId next = Ring with { Sequence = 8 };
         _rule.RingChanged(next, Nodes, At(3));
         _rule.Read(Self, claim, At(3));
-        Assert.That(_rule.Step(At(3), new QuorumLease(next, Nodes, At(7)))?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(
+            _rule.Step(At(3), new QuorumLease(next, Nodes, At(7)))?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
     public void Process_that_has_led_last_goes_first()
     {
-        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        _rule.Read(Other, new(ElectionMessageKind.Lead, 1, 1, 0), At(0));
         Assert.That(Step(6), Is.Null);
         Elect(at: 6.5);
         _ = Step(6.5);
         _ = Step(20);
         _rule.GiveUp();
         _ = _rule.Step(At(21), null);
-        Assert.That(Step(22)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(22)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     [Test]
     public void Head_start_of_the_last_leader_counts_from_when_this_process_is_a_candidate()
     {
-        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        _rule.Read(Other, new(ElectionMessageKind.Lead, 1, 1, 0), At(0));
         _rule.IsCandidate = false;
         _ = Step(6);
         _rule.IsCandidate = true;
         Assert.That(Step(7), Is.Null);
-        Assert.That(Step(7.5)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(7.5)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     // Its claim is still under way, and others would take that word for the end of it.
@@ -222,12 +223,12 @@ public sealed class ElectionStepTests
     [Test]
     public void Head_start_of_the_last_leader_is_not_given_again_after_a_claim_that_was_lost()
     {
-        _rule.Read(Other, new(ElectionWord.Lead, 1, 1, 0), At(0));
+        _rule.Read(Other, new(ElectionMessageKind.Lead, 1, 1, 0), At(0));
         _ = Step(6);
-        Assert.That(Step(6.5)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(6.5)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
         _ = _rule.Step(At(7), null);
         _rule.GiveUp();
-        Assert.That(Step(7)?.Word, Is.EqualTo(ElectionWord.Claim));
+        Assert.That(Step(7)?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
     private static Moment At(double seconds) => new Moment(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);

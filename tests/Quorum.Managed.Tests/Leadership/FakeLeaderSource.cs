@@ -40,7 +40,9 @@ internal sealed class FakeTerm(ulong token, Moment? end) : ILeaderTerm
 
     public DateTimeOffset Since { get; } = DateTimeOffset.UtcNow;
 
-    public TimeSpan? LeastLeft { get; set; }
+    public bool Expires => End() is not null;
+
+    public TimeSpan? MinRemaining { get; set; }
 
     public CancellationToken Lost => _lost.Token;
 

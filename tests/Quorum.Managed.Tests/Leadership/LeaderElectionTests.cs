@@ -68,13 +68,13 @@ public sealed class LeaderElectionTests
         await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source) { Observes = false };
         TimeSpan shorter = TimeSpan.FromSeconds(0.7);
         FakeTerm term = _source.Give(token: 1, end: time.Now() + (hasWorkStarted ? TimeSpan.FromSeconds(2) : shorter));
-        term.LeastLeft = TimeSpan.FromSeconds(1.9);
+        term.MinRemaining = TimeSpan.FromSeconds(1.9);
         TaskCompletionSource finish = new();
         Task<bool> run = election.RunWhileLeaderAsync((_, _) => finish.Task, new() { Restart = false });
         await Wait.UntilAsync(
             () => hasWorkStarted ? election.Current is not null : time.IsArmed(TimeSpan.Zero, shorter), "the term");
 
-        term.LeastLeft = shorter;
+        term.MinRemaining = shorter;
         term.End = () => time.Now() + shorter;
         time.Advance(shorter);
 
@@ -271,7 +271,7 @@ public sealed class LeaderElectionTests
     public async Task Grace_that_does_not_fit_an_elected_term_is_refused_with_the_numbers()
     {
         FakeTerm term = _source.Give(token: 1, new MonitorClock().Now() + TimeSpan.FromHours(1));
-        term.LeastLeft = TimeSpan.FromSeconds(1.9);
+        term.MinRemaining = TimeSpan.FromSeconds(1.9);
 
         Task<bool> run = _election.RunWhileLeaderAsync(
             (_, _) => Task.CompletedTask, new() { Grace = TimeSpan.FromSeconds(2) });
@@ -311,7 +311,7 @@ public sealed class LeaderElectionTests
     public async Task Work_that_returns_while_its_term_runs_out_has_finished()
     {
         FakeTerm first = _source.Give(token: 1, new MonitorClock().Now() + TimeSpan.FromHours(1));
-        first.LeastLeft = TimeSpan.FromHours(2);
+        first.MinRemaining = TimeSpan.FromHours(2);
         List<ulong> tokens = [];
 
         bool hasFinished = await Wait.ForAsync(_election.RunWhileLeaderAsync((leadership, _) =>
@@ -329,7 +329,7 @@ public sealed class LeaderElectionTests
     {
         SuspendableTimeProvider time = new();
         await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
-        _source.Give(token: 1, time.Now() + TimeSpan.FromSeconds(10)).LeastLeft = TimeSpan.FromSeconds(8);
+        _source.Give(token: 1, time.Now() + TimeSpan.FromSeconds(10)).MinRemaining = TimeSpan.FromSeconds(8);
         Task? late = null;
 
         await Wait.ForAsync(election.RunWhileLeaderAsync(
@@ -352,7 +352,7 @@ public sealed class LeaderElectionTests
         SuspendableTimeProvider time = new();
         await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
         Moment end = time.Now() + TimeSpan.FromSeconds(10);
-        _source.Give(token: 1, end).LeastLeft = TimeSpan.FromSeconds(0.5);
+        _source.Give(token: 1, end).MinRemaining = TimeSpan.FromSeconds(0.5);
         Moment? told = null;
 
         await Wait.ForAsync(election.RunWhileLeaderAsync(

@@ -100,7 +100,7 @@ public sealed class LeaseDurationTests
     public void Candidate_waits_for_the_longest_duration_and_says_so(int own, int ofLeader, bool isCutOff)
     {
         Join(own);
-        Meet(Third, ofLeader, ElectionWord.Lead);
+        Meet(Third, ofLeader, ElectionMessageKind.Lead);
         if (isCutOff)
         {
             Leave(Third, CpgReason.NodeDown);
@@ -122,7 +122,7 @@ public sealed class LeaseDurationTests
     public void Duration_is_waited_for_after_the_return_of_a_node_only_if_its_leader_is_silent(string leader, int waits)
     {
         Join(45);
-        Meet(Third, 45, ElectionWord.Lead);
+        Meet(Third, 45, ElectionMessageKind.Lead);
         Leave(Third, CpgReason.NodeDown);
         Form(Two);
         _now += TimeSpan.FromSeconds(3);
@@ -139,7 +139,7 @@ public sealed class LeaseDurationTests
     public void Each_wait_between_the_loss_of_a_leader_and_the_next_term_has_its_reason()
     {
         Join(45);
-        Meet(Third, 45, ElectionWord.Lead);
+        Meet(Third, 45, ElectionMessageKind.Lead);
         Leave(Third, CpgReason.NodeDown);
         Form(Two);
         Says("no lease yet", isOrdinary: true, isRenewed: false);
@@ -166,7 +166,7 @@ public sealed class LeaseDurationTests
     {
         Join(45);
         _now += TimeSpan.FromSeconds(10);
-        Meet(Third, 45, ElectionWord.Lead);
+        Meet(Third, 45, ElectionMessageKind.Lead);
         Leave(Third, CpgReason.NodeDown);
         Form(LeaseScene.All);
         Assert.That(UntilLeading(), Is.InRange(2, 3));
@@ -193,7 +193,7 @@ public sealed class LeaseDurationTests
         ulong before = _lease.Ring.Sequence;
         Form(Two);
         _now += TimeSpan.FromSeconds(3);
-        Meet(Second, 15, ElectionWord.Lead, hasLed ? _lease.Ring.Sequence : before);
+        Meet(Second, 15, ElectionMessageKind.Lead, hasLed ? _lease.Ring.Sequence : before);
         Leave(Second, CpgReason.Leave);
         Assert.That(UntilLeading(), Is.InRange(waits, waits + 0.5));
     }
@@ -274,12 +274,13 @@ public sealed class LeaseDurationTests
         _rule.RingChanged(ring, nodes, _now);
     }
 
-    private void Meet(CpgMember other, int? duration, ElectionWord word = ElectionWord.Idle, ulong ledRing = 0)
+    private void Meet(
+        CpgMember other, int? duration, ElectionMessageKind kind = ElectionMessageKind.Idle, ulong ledRing = 0)
     {
         _rule.GroupChanged(new CpgGroupChanged([Self, other], [other], []), Self, _now);
         if (duration is { } seconds)
         {
-            _rule.Read(other, new ElectionMessage(word, 1, 1, 0, TimeSpan.FromSeconds(seconds), ledRing), _now);
+            _rule.Read(other, new ElectionMessage(kind, 1, 1, 0, TimeSpan.FromSeconds(seconds), ledRing), _now);
         }
     }
 

@@ -62,7 +62,7 @@ public sealed class LeaseReadingTests
         _lease.Renew(Ring.Sequence);
 
         Assert.That(_lease.End, Is.Null);
-        Assert.That(_lease.LeastLeft, Is.Null);
+        Assert.That(_lease.MinRemaining, Is.Null);
     }
 
     [Test]

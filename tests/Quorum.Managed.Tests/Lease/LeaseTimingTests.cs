@@ -43,7 +43,7 @@ public sealed class LeaseTimingTests
         LeaseScene scene = new() { Timing = LeaseScene.TimingOf(token, consensus, retransmit) };
         scene.Connect();
         scene.PassUntil(snapshot => snapshot.IsQuorate);
-        double promised = scene.Evaluator.Facts.LeastLeaseLeft!.Value.TotalMilliseconds;
+        double promised = scene.Evaluator.Facts.MinLeaseRemaining!.Value.TotalMilliseconds;
         Assert.That(promised, Is.EqualTo(consensus - LeaseScene.Margin - (2.7 * retransmit)).Within(1));
         for (int i = 0; i < 500; i++)
         {
@@ -110,7 +110,7 @@ public sealed class LeaseTimingTests
         for (int i = 0; i < 800; i++)
         {
             scene.Pass(100);
-            Assert.That(scene.Evaluator.Facts.LeastLeaseLeft?.TotalMilliseconds, Is.GreaterThan(Grace));
+            Assert.That(scene.Evaluator.Facts.MinLeaseRemaining?.TotalMilliseconds, Is.GreaterThan(Grace));
             Assert.That(scene.End - scene.Elapsed, Is.GreaterThan(Grace));
         }
 

@@ -10,12 +10,12 @@ public sealed class RenewalTests
     [TestCase(400, 333, 300)]
     [TestCase(0, 333, 300)]
     public void Pair_is_sent_after_one_and_a_half_retransmit_timeouts_or_a_third_of_consensus(
-        int retransmit, int interval, int leastLeft)
+        int retransmit, int interval, int minRemaining)
     {
         LeaseTiming timing = new(TimeSpan.FromMilliseconds(100), new SuspendableTimeProvider());
         timing.Read(new DaemonConfiguration(LeaseScene.TimingOf(900, 1000, retransmit), null));
         Assert.That(timing.MessageInterval?.TotalMilliseconds, Is.EqualTo(interval).Within(1));
-        Assert.That(timing.LeastLeft?.TotalMilliseconds, Is.EqualTo(leastLeft).Within(1));
+        Assert.That(timing.MinRemaining?.TotalMilliseconds, Is.EqualTo(minRemaining).Within(1));
     }
 
     [TestCase(null, 1000)]
@@ -23,8 +23,9 @@ public sealed class RenewalTests
     [TestCase(1500, 750)]
     [TestCase(3, 1)]
     [TestCase(-5, 0)]
-    public void Default_grace_is_the_usual_one_or_half_of_what_is_left(int? leastLeft, int grace) => Assert.That(
-        DefaultGrace.For(TimeSpan.FromMilliseconds(1) * leastLeft, TimeSpan.FromSeconds(1), DefaultGrace.SpareOfTerm),
+    public void Default_grace_is_the_usual_one_or_half_of_what_is_left(int? minRemaining, int grace) => Assert.That(
+        DefaultGrace.For(
+            TimeSpan.FromMilliseconds(1) * minRemaining, TimeSpan.FromSeconds(1), DefaultGrace.SpareOfTerm),
         Is.EqualTo(TimeSpan.FromMilliseconds(grace)));
 
     // It may be a corosync 2.x.

@@ -49,7 +49,7 @@ internal sealed class ElectionLease : IAsyncDisposable
         IsInquorate || _monitor.Current.UnknownReason == QuorumUnknownReason.NotExclusive || HasTwoNodes;
 
     // What a lease has left just before it is renewed, at the least; null while the timeouts are not known.
-    public TimeSpan? LeastLeft => _monitor.LeastLeaseLeft;
+    public TimeSpan? MinRemaining => _monitor.MinLeaseRemaining;
 
     // A lasting reason why this node gets no lease; null if there is none.
     public QuorumException? Problem

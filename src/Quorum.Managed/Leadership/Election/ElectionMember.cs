@@ -78,7 +78,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     // Why this process cannot save the last fencing token for the next process of its node; null if it can.
     public IOException? MemoryProblem => _memory.Problem;
 
-    public TimeSpan LeastLeft => ElectionRule.LeastLeft(_lease.LeastLeft);
+    public TimeSpan MinRemaining => ElectionRule.MinRemaining(_lease.MinRemaining);
 
     // Whether the connection is still open.
     public bool IsRunning => !_running.IsCompleted && !_stop.IsCancellationRequested;
@@ -87,7 +87,7 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     public bool IsSimulated => _group.Ipc.IsSimulated;
 
-    public SafeHandle? Presence => LeaderSources.PresenceIn(_group);
+    public SafeHandle? GroupSocket => LeaderSources.GroupSocketOf(_group);
 
     // pacemaker: what to tell when Pacemaker appears; null if nothing is to be done then.
     public static async Task<ElectionMember> JoinAsync(
@@ -177,7 +177,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         lock (_lock)
         {
             Moment now = _time.Now();
-            return _rule.End(now) - now < LeastLeft ? _explainer.WhyNotRenewed(IsConnected) : null;
+            return _rule.End(now) - now < MinRemaining ? _explainer.WhyNotRenewed(IsConnected) : null;
         }
     }
 
@@ -241,7 +241,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             await using ConfiguredAsyncDisposable group = _group.ConfigureAwait(false);
             lock (_lock)
             {
-                // Others may lead after ElectionRule.Longest: they are told of the end of this connection.
+                // Others may lead after ElectionRule.MaxRemaining: they are told of the end of this connection.
                 _term?.Lose(ElectionReasons.Disconnected);
                 _term = null;
             }
@@ -304,7 +304,7 @@ internal sealed class ElectionMember : IAsyncDisposable
                 _explainer.Stepped(now, isCandidate: _wanted is not null);
             }
 
-            QuorumException? obstacle = next is { Word: ElectionWord.Claim }
+            QuorumException? obstacle = next is { Kind: ElectionMessageKind.Claim }
                 ? await obstacles.FindAsync(cancellationToken).ConfigureAwait(false)
                 : null;
             if (next is { } message
@@ -344,8 +344,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         return (lease, now);
     }
 
-    // The others are told at once when this connection ends, and wait for ElectionRule.Longest from then. A starved
-    // thread pool would tell this process later. So the connection is checked after the time was read.
+    // The others are told at once when this connection ends, and wait for ElectionRule.MaxRemaining from then. A
+    // starved thread pool would tell this process later. So the connection is checked after the time was read.
     private Moment? EndIfConnected(Moment now) => IsConnected ? _rule.End(now) : null;
 
     private NodeList ReadRing()
@@ -362,12 +362,13 @@ internal sealed class ElectionMember : IAsyncDisposable
     private void RefuseGrace()
     {
         if (_wanted is { } wanted && _candidacy is { Grace: { } grace }
-            && (_lease.LeastLeft is not null || _lease.Problem is not null)
-            && PeriodWork.GraceTooLong($"the term of '{_name}'", grace, LeastLeft, ElectionRule.MostLeft) is { } error)
+            && (_lease.MinRemaining is not null || _lease.Problem is not null)
+            && PeriodWork.GraceTooLong($"the term of '{_name}'", grace, MinRemaining, ElectionRule.MaxSeenRemaining)
+                is { } error)
         {
             _wanted = null;
             _rule.IsCandidate = false;
-            wanted.SetException(new InvalidOperationException(error.Message, new ShortTermException(LeastLeft)));
+            wanted.SetException(new InvalidOperationException(error.Message, new ShortTermException(MinRemaining)));
         }
     }
 

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Quorum.Managed;
 
 // What a member of an election says of itself.
-internal enum ElectionWord : byte
+internal enum ElectionMessageKind : byte
 {
     // Something that this version cannot read. Its sender may lead.
     Unknown = 0,
@@ -28,7 +28,12 @@ internal enum ElectionWord : byte
 // sender's lease duration, zero for the default. LedRing: the number of the present ring if a leader has had a lease of
 // it, else zero.
 internal readonly record struct ElectionMessage(
-    ElectionWord Word, ulong Number, long Clock, long HighestToken, TimeSpan Duration = default, ulong LedRing = 0)
+    ElectionMessageKind Kind,
+    ulong Number,
+    long Clock,
+    long HighestToken,
+    TimeSpan Duration = default,
+    ulong LedRing = 0)
 {
     public const int Size = 32;
 
@@ -46,15 +51,15 @@ internal readonly record struct ElectionMessage(
             return null;
         }
 
-        if (source.Length < Size || source[4] != Version || source[5] is 0 or > (byte)ElectionWord.Lead)
+        if (source.Length < Size || source[4] != Version || source[5] is 0 or > (byte)ElectionMessageKind.Lead)
         {
-            return new ElectionMessage(ElectionWord.Unknown, 0, 0, 0);
+            return new ElectionMessage(ElectionMessageKind.Unknown, 0, 0, 0);
         }
 
         bool hasDuration = source.Length >= SizeWithDuration;
         long ticks = hasDuration ? BinaryPrimitives.ReadInt64LittleEndian(source[32..]) : 0;
         return new ElectionMessage(
-            (ElectionWord)source[5],
+            (ElectionMessageKind)source[5],
             BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
             BinaryPrimitives.ReadInt64LittleEndian(source[16..]),
             BinaryPrimitives.ReadInt64LittleEndian(source[24..]),
@@ -67,7 +72,7 @@ internal readonly record struct ElectionMessage(
         byte[] bytes = new byte[SizeWithDuration];
         Mark.CopyTo(bytes);
         bytes[4] = Version;
-        bytes[5] = (byte)Word;
+        bytes[5] = (byte)Kind;
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8), Number);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), Clock);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), HighestToken);

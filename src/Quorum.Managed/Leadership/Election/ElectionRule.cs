@@ -3,8 +3,14 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // A lease of quorum that no other side of the cluster can have: QuorumAssurance.Leased.
-// OutsideStartedBy: as OutsideLeases has it.
+// OutsideStartedBy: every lease of a node outside of the ring had started by then. Null if no node is outside.
 internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Moment End, Moment? OutsideStartedBy = null);
+
+// One process in the group of the candidates.
+internal readonly record struct CandidateId(NodeId Node, uint Process)
+{
+    public static CandidateId Of(CpgMember member) => new(member.NodeId, member.ProcessId);
+}
 
 // Decides when this process leads. It does no I/O, and has no lock, thread or clock: ElectionMember has them.
 //
@@ -25,17 +31,18 @@ internal readonly record struct QuorumLease(RingId Ring, NodeList Members, Momen
 // then whoever leads next has read one, and its token is higher, even if it was suspended meanwhile or has another
 // clock.
 //
-// End is never further away than Longest. When a process has ended, corosync reports that, and the next leader only has
-// to wait that long for writes that are still under way. corosync reports nothing about a process that is suspended.
+// End is never further away than MaxRemaining. When a process has ended, corosync reports that, and the next leader
+// only has to wait that long for writes that are still under way. corosync reports nothing about a process that is
+// suspended.
 internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations)
 {
     // A leader leaves this share of a long lease unused, because clocks run at different rates.
     private const double Drift = 0.02;
 
-    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MaxRemaining = TimeSpan.FromSeconds(2);
 
-    // Whoever reads End reads the clock after it, and so finds a little less than Longest.
-    public static readonly TimeSpan MostLeft = Longest - TimeSpan.FromMilliseconds(1);
+    // Whoever reads End reads the clock after it, and so finds a little less than MaxRemaining.
+    public static readonly TimeSpan MaxSeenRemaining = MaxRemaining - TimeSpan.FromMilliseconds(1);
 
     // Clocks run at different rates.
     public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
@@ -55,7 +62,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private static readonly TimeSpan LastLeaderHeadStart = TimeSpan.FromMilliseconds(500);
 
     // Members that may still lead, and until when.
-    private readonly Dictionary<(NodeId Node, uint Process), Moment> _others = [];
+    private readonly Dictionary<CandidateId, Moment> _others = [];
 
     // For each node, until when a process that is gone may still have been leading.
     private readonly Dictionary<NodeId, Moment> _gone = [];
@@ -66,8 +73,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // This process's messages that have not come back yet, in order: when each was sent, and in which ring.
     private readonly Queue<(ulong Number, Moment At, RingId? Ring)> _sent = [];
 
-    private (NodeId Node, uint Process) _self;
-    private (NodeId Node, uint Process)? _lastLeader;
+    private CandidateId _self;
+    private CandidateId? _lastLeader;
     private RingId? _ring;
     private NodeList _nodes;
 
@@ -120,13 +127,14 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private TimeSpan HoldOfOthers => (durations.Longest > Hold ? durations.Longest : Hold) + Margin;
 
     // What a term has left just before it is renewed, at the least. ofLease: the same of its lease, if that is known.
-    public static TimeSpan LeastLeft(TimeSpan? ofLease) => ofLease is { } least && least < MostLeft ? least : MostLeft;
+    public static TimeSpan MinRemaining(TimeSpan? ofLease) =>
+        ofLease is { } least && least < MaxSeenRemaining ? least : MaxSeenRemaining;
 
     // When another process can lead if this one hears nothing any more. Only while this process leads.
     public Moment End(Moment now)
     {
         Moment end = _heldUntil < _leasedUntil ? _heldUntil : _leasedUntil;
-        return end - now < Longest ? end : now + Longest;
+        return end - now < MaxRemaining ? end : now + MaxRemaining;
     }
 
     public void RingChanged(RingId ring, NodeList nodes, Moment now)
@@ -135,7 +143,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         // new here, or in one that this node has missed while its corosync was stalled.
         if (ring.Sequence > (_ring?.Sequence ?? 0) + RingWait.RingStep || nodes.Any(node => !_nodes.Contains(node)))
         {
-            _goneBefore = now + Longest + Margin;
+            _goneBefore = now + MaxRemaining + Margin;
         }
 
         durations.RingChanged(nodes, isFirst: _ring is null);
@@ -156,17 +164,17 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
 
         durations.GroupChanged(change, self);
-        _self = KeyOf(self);
-        bool isFirst = change.Joined.Any(member => KeyOf(member) == _self);
+        _self = CandidateId.Of(self);
+        bool isFirst = change.Joined.Any(member => CandidateId.Of(member) == _self);
         // A process that has just joined cannot lead. Others come from another side of the cluster, or were here
         // before.
         foreach (CpgMember member in isFirst
             ? change.Members
             : change.Joined.Where(static member => member.Reason != CpgReason.Join))
         {
-            if (KeyOf(member) != _self)
+            if (CandidateId.Of(member) != _self)
             {
-                RecordPossibleLeader(KeyOf(member), now);
+                RecordPossibleLeader(CandidateId.Of(member), now);
             }
         }
 
@@ -175,7 +183,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
 
     public void Read(CpgMember sender, ElectionMessage message, Moment now)
     {
-        if (KeyOf(sender) == _self)
+        if (CandidateId.Of(sender) == _self)
         {
             RecordReturned(message, now);
             return;
@@ -185,17 +193,17 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         clock.HearToken(message.HighestToken, now);
         durations.Hear(sender, message.Duration);
         _isRingLed |= message.LedRing == _ring?.Sequence && message.Duration >= durations.Longest;
-        switch (message.Word)
+        switch (message.Kind)
         {
-            case ElectionWord.Idle:
-                _ = _others.Remove(KeyOf(sender));
+            case ElectionMessageKind.Idle:
+                _ = _others.Remove(CandidateId.Of(sender));
                 break;
-            case ElectionWord.Claim when _phase is Phase.Elected or Phase.Leading && now < _heldUntil:
+            case ElectionMessageKind.Claim when _phase is Phase.Elected or Phase.Leading && now < _heldUntil:
                 // This claim does not count: its sender first reads the message that gives this process its hold.
                 break;
             default:
-                RecordPossibleLeader(KeyOf(sender), now);
-                _lastLeader = message.Word == ElectionWord.Lead ? KeyOf(sender) : _lastLeader;
+                RecordPossibleLeader(CandidateId.Of(sender), now);
+                _lastLeader = message.Kind == ElectionMessageKind.Lead ? CandidateId.Of(sender) : _lastLeader;
                 break;
         }
     }
@@ -216,7 +224,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
                 _isContested = false;
                 _claim = _number + 1;
                 Token = clock.Read(now);
-                return NextMessage(ElectionWord.Claim, now);
+                return NextMessage(ElectionMessageKind.Claim, now);
             case Phase.Claiming when now - _sentAt > Hold:
                 // A change of the ring can lose the claim.
                 GiveUp();
@@ -238,7 +246,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         _isRingLed |= IsLeading && IsOfRing(lease, now);
         bool holds = _phase is Phase.Elected or Phase.Leading;
         return _phase != Phase.Claiming && (_mustSend || (holds && now - _sentAt >= HeartbeatInterval))
-            ? NextMessage(holds ? ElectionWord.Lead : ElectionWord.Idle, now)
+            ? NextMessage(holds ? ElectionMessageKind.Lead : ElectionMessageKind.Idle, now)
             : null;
     }
 
@@ -246,7 +254,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     public void NotSent(ElectionMessage message)
     {
         _mustSend = true;
-        if (message.Word == ElectionWord.Claim)
+        if (message.Kind == ElectionMessageKind.Claim)
         {
             GiveUp();
         }
@@ -320,8 +328,6 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         _mustSend = true;
     }
 
-    private static (NodeId Node, uint Process) KeyOf(CpgMember member) => (member.NodeId, member.ProcessId);
-
     // Nodes outside of the quorate ring have no lease.
     private static bool AreOver<T>(
         Dictionary<T, Moment> ends, Func<T, NodeId> nodeOf, Moment now, QuorumLease lease)
@@ -349,7 +355,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private bool MayClaim(Moment now) =>
         _freeSince is { } since && (_lastLeader is null || _lastLeader == _self || now - since >= LastLeaderHeadStart);
 
-    private void RecordPossibleLeader((NodeId Node, uint Process) member, Moment now)
+    private void RecordPossibleLeader(CandidateId member, Moment now)
     {
         _others[member] = now + HoldOfOthers;
         _isContested = true;
@@ -361,7 +367,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
 
     private void RecordLeft(CpgMember member, Moment now)
     {
-        (NodeId Node, uint Process) key = KeyOf(member);
+        CandidateId key = CandidateId.Of(member);
         _lastLeader = _lastLeader == key ? null : _lastLeader;
         if (!_others.Remove(key, out Moment until) || member.Reason == CpgReason.Leave)
         {
@@ -374,7 +380,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         // about a reason that only a newer corosync has.
         if (member.Reason is CpgReason.ProcessDown or CpgReason.NodeDown)
         {
-            until = Moment.Earlier(until, now + Longest + Margin);
+            until = Moment.Earlier(until, now + MaxRemaining + Margin);
         }
 
         _gone[member.NodeId] = _gone.TryGetValue(member.NodeId, out Moment before) && before > until ? before : until;
@@ -389,7 +395,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
 
         bool counts = sent.Number == message.Number && sent.Ring == _ring;
-        if (message.Word == ElectionWord.Lead && counts && now < _heldUntil)
+        if (message.Kind == ElectionMessageKind.Lead && counts && now < _heldUntil)
         {
             _heldFrom = sent.At;
             _heldUntil = Moment.Later(_heldUntil, sent.At + Hold);
@@ -411,13 +417,13 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
     }
 
-    private ElectionMessage NextMessage(ElectionWord word, Moment now)
+    private ElectionMessage NextMessage(ElectionMessageKind kind, Moment now)
     {
         _sentAt = now;
         _mustSend = false;
-        _lastLeader = word == ElectionWord.Lead ? _self : _lastLeader;
+        _lastLeader = kind == ElectionMessageKind.Lead ? _self : _lastLeader;
         _sent.Enqueue((++_number, now, _ring));
         ulong ledRing = _isRingLed ? _ring!.Value.Sequence : 0;
-        return new ElectionMessage(word, _number, clock.Read(now), clock.HighestToken, durations.Own, ledRing);
+        return new ElectionMessage(kind, _number, clock.Read(now), clock.HighestToken, durations.Own, ledRing);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
     public DateTimeOffset Since => since;
 
-    public TimeSpan? LeastLeft => member.LeastLeft;
+    public TimeSpan? MinRemaining => member.MinRemaining;
 
     public CancellationToken Lost => _lost.Token;
 
@@ -26,7 +26,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
     public bool IsSimulated => member.IsSimulated;
 
-    public SafeHandle? Presence => member.Presence;
+    public SafeHandle? GroupSocket => member.GroupSocket;
 
     // The last answer of RenewEnd while the term ran, or an earlier end that the term has got since.
     public Moment LastEnd { get; set; } = end;
@@ -49,8 +49,8 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
 // Why a grace was refused, for callers that add to their user's grace and so have a message of their own. It is the
 // inner exception, because programs and their tests expect exactly an InvalidOperationException.
-internal sealed class ShortTermException(TimeSpan leastLeft)
-    : Exception($"A term may have only {Durations.FormatExact(leastLeft)} left when it is renewed.")
+internal sealed class ShortTermException(TimeSpan minRemaining)
+    : Exception($"A term may have only {Durations.FormatExact(minRemaining)} left when it is renewed.")
 {
-    public TimeSpan LeastLeft => leastLeft;
+    public TimeSpan MinRemaining => minRemaining;
 }

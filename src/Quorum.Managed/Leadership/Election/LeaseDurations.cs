@@ -10,9 +10,9 @@ namespace Quorum.Managed;
 internal sealed class LeaseDurations(TimeSpan own)
 {
     // Null for a candidate that has said nothing yet. It may be of a version that knows only the default.
-    private readonly Dictionary<(NodeId Node, uint Process), TimeSpan?> _others = [];
+    private readonly Dictionary<CandidateId, TimeSpan?> _others = [];
     private readonly Queue<(NodeId Node, TimeSpan Duration)> _disagreements = [];
-    private HashSet<(NodeId Node, uint Process)> _members = [];
+    private HashSet<CandidateId> _members = [];
     private TimeSpan _advised;
 
     public TimeSpan Own => own;
@@ -33,16 +33,16 @@ internal sealed class LeaseDurations(TimeSpan own)
     {
         foreach (CpgMember left in change.Left)
         {
-            _ = _members.Remove(KeyOf(left));
+            _ = _members.Remove(CandidateId.Of(left));
             if (left.Reason is CpgReason.Leave or CpgReason.ProcessDown)
             {
-                _ = _others.Remove(KeyOf(left));
+                _ = _others.Remove(CandidateId.Of(left));
             }
         }
 
         // Only new members are added, because a dead one that RingChanged has dropped stays in each later list.
-        HashSet<(NodeId Node, uint Process)> before = _members;
-        _members = [.. change.Members.Select(KeyOf).Where(member => member != KeyOf(self))];
+        HashSet<CandidateId> before = _members;
+        _members = [.. change.Members.Select(CandidateId.Of).Where(member => member != CandidateId.Of(self))];
         Meet(_members.Except(before));
     }
 
@@ -51,7 +51,7 @@ internal sealed class LeaseDurations(TimeSpan own)
     public void RingChanged(NodeList nodes, bool isFirst)
     {
         Meet(_members.Where(member => nodes.Contains(member.Node)));
-        foreach (((NodeId Node, uint Process) other, TimeSpan? duration) in _others)
+        foreach ((CandidateId other, TimeSpan? duration) in _others)
         {
             if (nodes.Contains(other.Node) ? !_members.Contains(other) : isFirst && duration is null)
             {
@@ -63,9 +63,9 @@ internal sealed class LeaseDurations(TimeSpan own)
     // A process can send to a group without being a member. It is no candidate then.
     public void Hear(CpgMember sender, TimeSpan duration)
     {
-        if (_others.TryGetValue(KeyOf(sender), out TimeSpan? known) && known != duration)
+        if (_others.TryGetValue(CandidateId.Of(sender), out TimeSpan? known) && known != duration)
         {
-            _others[KeyOf(sender)] = duration;
+            _others[CandidateId.Of(sender)] = duration;
             if (known is null && duration != own)
             {
                 _disagreements.Enqueue((sender.NodeId, duration));
@@ -87,11 +87,9 @@ internal sealed class LeaseDurations(TimeSpan own)
             : null;
     }
 
-    private static (NodeId Node, uint Process) KeyOf(CpgMember member) => (member.NodeId, member.ProcessId);
-
-    private void Meet(IEnumerable<(NodeId Node, uint Process)> members)
+    private void Meet(IEnumerable<CandidateId> members)
     {
-        foreach ((NodeId Node, uint Process) member in members)
+        foreach (CandidateId member in members)
         {
             _ = _others.TryAdd(member, null);
         }

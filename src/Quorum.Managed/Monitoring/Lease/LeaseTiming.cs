@@ -41,7 +41,7 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     public TimeSpan Wait => _longest;
 
     // What a lease has left just before it is renewed, at the least.
-    public TimeSpan? LeastLeft => Lease - Renewal;
+    public TimeSpan? MinRemaining => Lease - Renewal;
 
     // It does not depend on the margin, so all processes of a cluster send at the same moments.
     public TimeSpan? MessageInterval => Renewal / 1.8;

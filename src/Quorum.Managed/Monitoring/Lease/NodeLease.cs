@@ -38,13 +38,14 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         : End is null ? QuorumUnknownReason.Settling
         : QuorumUnknownReason.LeaseExpired;
 
-    public TimeSpan? LeastLeft => DaemonRefusal is null ? _timing.LeastLeft : null;
+    public TimeSpan? MinRemaining => DaemonRefusal is null ? _timing.MinRemaining : null;
 
     // How often a pair of messages is wanted; null if this daemon is to get no messages.
     public TimeSpan? MessageInterval => DaemonRefusal is null ? _timing.MessageInterval : null;
 
     // Null while the timeouts are not known.
-    public LeaseFacts? Facts => _timing.Timing is { } timing ? new(_timing.Lease, _provedAt, _wait.Outside, timing) : null;
+    public LeaseFacts? Facts =>
+        _timing.Timing is { } timing ? new(_timing.Lease, _provedAt, _wait.Outside, timing) : null;
 
     public bool WantsConfiguration => _timing.IsDue;
 
