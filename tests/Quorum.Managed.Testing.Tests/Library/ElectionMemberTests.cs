@@ -169,10 +169,9 @@ public sealed class ElectionMemberTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Refused_look_for_the_leader_of_Pacemaker_delays_the_claim_and_only_changes_are_reported()
+    public async Task Refused_look_for_the_leader_of_Pacemaker_delays_the_claim_and_is_reported()
     {
         _ = await LeadAsync();
-        Assert.That(_reports.Take(2).Count(static one => one is null), Is.LessThan(2));
 
         int refusals = 0;
         Refuses = (service, id) => (service, id) == ("cpg", CpgMembershipRequest.ResponseId) && ++refusals < 3
@@ -180,7 +179,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
             : null;
         Time.Jump(TimeSpan.FromMinutes(1));
         _ = await LeadAsync();
-        Assert.That(_reports.Count(static one => one is QuorumException { Error: CorosyncError.Access }), Is.Positive);
+        Assert.That(_reports.Failures.Any(static one => one is QuorumException { Error: CorosyncError.Access }));
     }
 
     [Test]

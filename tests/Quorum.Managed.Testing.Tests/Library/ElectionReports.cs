@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Quorum.Managed.Testing.Tests;
 
 // Keeps what a source of leaders reports, with all repeats and without ordinary waits.
-internal sealed class ElectionReports : IElectionReports
+internal sealed class ElectionReports(Action<Exception?>? failed = null) : IElectionReports
 {
     private volatile string? _wait;
 
@@ -11,7 +11,11 @@ internal sealed class ElectionReports : IElectionReports
 
     public string? Wait => _wait;
 
-    public void Fails(Exception? failure) => Failures.Enqueue(failure);
+    public void Fails(Exception? failure)
+    {
+        Failures.Enqueue(failure);
+        failed?.Invoke(failure);
+    }
 
     public void Waits(string? reason, bool isOrdinary = false) => _wait = isOrdinary ? null : reason;
 

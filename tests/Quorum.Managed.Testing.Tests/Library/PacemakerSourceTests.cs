@@ -108,8 +108,9 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
         Nodes[1].SetKey(Key, Chosen);
         ConcurrentQueue<(bool HasSeenIt, Moment At)> looks = [];
-        Task<ILeaderTerm> leading = CreateSource().LeadAsync(
-            new(0, null, problem => looks.Enqueue((problem?.Message.Contains("elects") == true, Time.Now()))), default);
+        ElectionReports reports =
+            new(problem => looks.Enqueue((problem?.Message.Contains("elects") == true, Time.Now())));
+        Task<ILeaderTerm> leading = CreateSource().LeadAsync(new(0, null, reports), default);
         await PassUntilAsync(() => looks.Count(static look => look.HasSeenIt) > 1, "the reason");
         await candidate.LeaveAsync();
 
