@@ -20,6 +20,7 @@ internal sealed class ElectionStatus : IElectionReports
     private Moment? _waitingSince;
     private string? _loggedWait;
     private string? _end;
+    private SharedTerm? _entered;
     private SharedTerm? _ended;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
@@ -83,11 +84,11 @@ internal sealed class ElectionStatus : IElectionReports
         }
     }
 
-    public void TermEntered()
+    public void TermEntered(SharedTerm term)
     {
         lock (_lock)
         {
-            (_end, _ended) = (null, null);
+            (_entered, _end, _ended) = (term, null, null);
         }
     }
 
@@ -121,10 +122,10 @@ internal sealed class ElectionStatus : IElectionReports
         }
     }
 
-    // While another process is known to lead, that is reason enough for an ordinary wait.
+    // A failure, or another process that leads, is reason enough for an ordinary wait.
     private void LogWait()
     {
-        _wait = _isWaitOrdinary && _leader is not null ? null : _wait;
+        _wait = _isWaitOrdinary && (Failure is not null || HasSuccessor(_entered)) ? null : _wait;
         _waitingSince = _wait is null ? null : _waitingSince ?? _time.Now();
         string? wait = _isWaitOrdinary && _time.Now() - _waitingSince < LongestOrdinaryWait ? null : _wait;
         if (wait is not null && !string.Equals(wait, _loggedWait, StringComparison.Ordinal))

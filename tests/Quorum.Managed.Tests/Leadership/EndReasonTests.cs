@@ -151,6 +151,20 @@ public sealed class EndReasonTests
         Assert.That(status.Explain(null), Is.Null);
     }
 
+    [Test]
+    public void Former_leader_says_why_it_waits_while_it_is_still_reported_as_the_leader()
+    {
+        ElectionStatus status = new("billing", _time);
+        SharedTerm term = new("billing", new FakeTerm(1, null));
+        status.TermEntered(term);
+        status.LeaderChanged(
+            new("billing", new NodeId(1), LeaderSource.Election) { IsThisNode = true, Since = term.Term.Since });
+
+        status.Waits("no lease yet", isOrdinary: true);
+
+        Assert.That(status.Wait, Is.EqualTo("no lease yet"));
+    }
+
     // exec's exit code tells a failure from a wait.
     [Test]
     public async Task Wait_is_an_error_only_while_work_waits_and_is_no_failure()

@@ -36,9 +36,8 @@ internal sealed class ElectionExplainer(
     // Reports the last step. Called without the lock, because a logger can block. reports: null before a candidacy.
     public void Report(IElectionReports? reports, QuorumException? obstacle)
     {
-        QuorumException? failure = obstacle ?? lease.Problem;
-        reports?.Fails(failure);
-        reports?.Waits(failure is not null && _wait.IsOrdinary ? null : _wait.Reason, _wait.IsOrdinary);
+        reports?.Fails(obstacle ?? lease.Problem);
+        reports?.Waits(_wait.Reason, _wait.IsOrdinary);
         if (reports is not null && _warning is { } warning)
         {
             _warning = null;

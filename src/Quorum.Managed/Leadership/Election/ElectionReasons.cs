@@ -19,6 +19,8 @@ internal static class ElectionReasons
         "this process could not renew its lease, because it was suspended, had no processor, or its thread pool was "
         + "starved";
 
+    public const string Joining = "this process has not joined the other candidates yet";
+
     public const string NoLease =
         "this node has no lease yet. It gets one when corosync has a stable ring, and the leases of earlier rings are "
         + "over";

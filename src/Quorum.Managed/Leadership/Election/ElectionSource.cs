@@ -44,6 +44,7 @@ internal sealed class ElectionSource(
                     await ended.DisposeAsync().ConfigureAwait(false);
                 }
 
+                candidacy.Reports.Waits(ElectionReasons.Joining, isOrdinary: true);
                 _member = await ElectionMember.JoinAsync(
                     name, options, connector, time, pacemaker, _durations, candidacy.Reports.Fails, cancellationToken)
                     .ConfigureAwait(false);
