@@ -38,6 +38,7 @@ public sealed class CorpusTests
     }
 
     [TestCaseSource(nameof(Names))]
+    [Category(Lane.Slow)]
     public void Changed_inputs_are_taken_with_typed_exceptions_and_bounded_memory(string name)
     {
         FuzzTarget target = FuzzTargets.Find(name);

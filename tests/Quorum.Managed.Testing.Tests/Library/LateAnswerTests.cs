@@ -104,7 +104,7 @@ public sealed class LateAnswerTests(IpcConnectionType transport) : FaultFixture(
     // On a busy machine the next answer may be late too.
     private static void Repeat(Action call)
     {
-        while (true)
+        for (bool isRepeated = false; ; isRepeated = true)
         {
             try
             {
@@ -114,6 +114,11 @@ public sealed class LateAnswerTests(IpcConnectionType transport) : FaultFixture(
             catch (QuorumException e) when (e.Errno == Ipc.Errno.ETIMEDOUT)
             {
                 // Once more.
+            }
+            catch (QuorumException e) when (isRepeated && e.Error == CorosyncError.Exist)
+            {
+                // The call whose answer was late has started the tracking.
+                return;
             }
         }
     }
