@@ -1,4 +1,4 @@
-// The ordinary programs that run.py measures. They are compiled once, for the former release, and use default options.
+// The ordinary programs that run.py measures. They are compiled once, for the former release.
 //
 //   dotnet Costs.dll monitor | steps          a worker with a monitor
 //   dotnet Costs.dll leader | candidate NAME  a worker in the election NAME. A candidate expects another one to lead
@@ -41,7 +41,10 @@ IHost BuildWebService()
     WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
     builder.Logging.ClearProviders();
     builder.WebHost.UseUrls($"http://unix:{args[1]}");
-    builder.Services.AddSingleton(working).AddQuorumMonitor().AddHostedService<Worker>();
+    builder.Services.AddSingleton(working).AddHostedService<Worker>();
+
+    // On a very busy machine the answer could go stale, and end the requests before they are all open.
+    builder.Services.AddQuorumMonitor(options => options.MaxStaleness = TimeSpan.FromSeconds(30));
     WebApplication app = builder.Build();
     app.MapGet("/short", _ => Task.CompletedTask).RequireQuorum();
     app.MapGet("/long", context => requests.HoldAsync(context.RequestAborted)).RequireQuorum();
