@@ -101,6 +101,21 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await term.EndAsync(staysCandidate: false);
     }
 
+    // A candidate on a node that has just joined must count before any monitor has confirmed that ring.
+    [Test]
+    public async Task Look_for_candidates_knows_the_newest_ring_by_itself()
+    {
+        Nodes.Cluster.Partition([1, 3], [2]);
+        using GroupLookup groups = new(At(1));
+        _ = await groups.GetMembersAsync(Key, default);
+
+        Nodes.Cluster.Heal();
+        _ = await groups.GetMembersAsync(Key, default);
+        _ = await groups.GetMembersAsync(ElectionGroups.Candidates(Name), default);
+
+        Assert.That(groups.Ring?.Contains(new NodeId(2)), Is.True);
+    }
+
     // It looks every 0.5 s. The term of 2 s and the margin of 0.1 s count from the first look that finds nobody.
     [Test]
     public async Task Chosen_process_waits_for_the_term_and_the_margin_of_a_candidate_that_has_gone()

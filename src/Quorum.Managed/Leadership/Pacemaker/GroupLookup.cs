@@ -4,19 +4,33 @@ namespace Quorum.Managed;
 
 // Lists the members of groups for a process that waits, and joins none. Such a wait can last for months, and each new
 // connection costs corosync much more than a question does, so the connection is kept. For one caller at a time.
-internal sealed class GroupLookup(Func<CancellationToken, Task<CpgConnection>> connect) : IDisposable
+internal sealed class GroupLookup : IDisposable
 {
-    private readonly KeptConnection<CpgConnection> _connection = new(stop => new(connect(stop)));
+    private readonly KeptConnection<CpgConnection> _connection;
+
+    // connector: null if the caller already has the connector's turn.
+    public GroupLookup(CorosyncConnectionOptions options, ElectionConnector? connector = null)
+    {
+        _connection = new(stop => new(connector?.ConnectAsync(ConnectAsync, stop) ?? ConnectAsync(stop)));
+
+        // The connection carries no messages, so it has the smallest ring buffers.
+        Task<CpgConnection> ConnectAsync(CancellationToken cancellationToken)
+        {
+            Ring = null;
+            CpgConnectionOptions small = ServiceOptions.Of<CpgConnectionOptions>(options) with
+            {
+                HasPrivateGroup = true,
+                Callbacks = new() { RingChanged = (_, ring) => Ring = [.. ring.Members] },
+            };
+            return CpgConnection.ConnectAsync(small, cancellationToken).AsTask();
+        }
+    }
 
     // Known after the first answer.
     public NodeId LocalNodeId { get; private set; }
 
-    // The connection carries no messages, so it has the smallest rings.
-    public static Task<CpgConnection> ConnectAsync(
-        CorosyncConnectionOptions options, CancellationToken cancellationToken) =>
-        CpgConnection.ConnectAsync(
-            ServiceOptions.Of<CpgConnectionOptions>(options) with { HasPrivateGroup = true }, cancellationToken)
-            .AsTask();
+    // The nodes of the ring at the last question. Null if the ring is older than the connection.
+    public NodeList? Ring { get; private set; }
 
     public ValueTask<IReadOnlyList<CpgMember>> GetMembersAsync(string group, CancellationToken cancellationToken) =>
         _connection.UseAsync(
