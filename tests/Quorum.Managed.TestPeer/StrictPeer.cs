@@ -7,14 +7,23 @@ internal static class StrictPeer
     {
         await using QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.Leased });
         monitor.Start();
-        await monitor.RunWhileQuorateAsync(
-            static async quorumLost =>
-            {
-                Console.WriteLine("started");
-                await Task.Delay(Timeout.Infinite, quorumLost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                Console.WriteLine("stopped");
-            },
-            new() { Strict = true });
-        return 0;
+        try
+        {
+            await monitor.RunWhileQuorateAsync(WorkAsync, new() { Strict = true });
+            return 0;
+        }
+        catch (TimeoutException e)
+        {
+            // The work has outlived its grace, which is 0.2 s at the shortest timeouts. A host ends with this code too.
+            await Console.Error.WriteLineAsync(e.Message);
+            return 1;
+        }
+    }
+
+    private static async Task WorkAsync(CancellationToken quorumLost)
+    {
+        Console.WriteLine("started");
+        await Task.Delay(Timeout.Infinite, quorumLost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Console.WriteLine("stopped");
     }
 }
