@@ -83,9 +83,9 @@ public sealed class LeaseGroupClusterTests : CorosyncFixture
     }
 
     // A group of more than 128 members would end the other daemons. A monitor with its own clock has its own group, as
-    // a process has.
+    // a process has. So many leases keep the processors busy, and cannot be renewed in time beside other clusters.
     [Test]
-    [Category(Lane.Rare)]
+    [Category(Lane.Quiet), Category(Lane.Rare)]
     public async Task Many_leases_of_one_node_survive_a_cut_and_a_merge_and_leave_no_member()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Options with { DefaultTiming = true });
