@@ -46,9 +46,6 @@ internal static class Lane
     /// <summary>Needs the static binary of the command.</summary>
     public const string StaticBinary = nameof(StaticBinary);
 
-    /// <summary>Builds the former release, and runs it beside this one.</summary>
-    public const string FormerRelease = nameof(FormerRelease);
-
     /// <summary>Runs after all others, because it judges times or keeps the machine busy.</summary>
     public const string Quiet = nameof(Quiet);
 
