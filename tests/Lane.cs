@@ -68,7 +68,7 @@ internal static class Lane
     /// <summary>Also runs on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 
-    /// <summary>Forecasts beside what Pacemaker then does. CI runs them with Pacemaker 3 too.</summary>
+    /// <summary>Forecasts beside what Pacemaker then does. They also run with Pacemaker 3.</summary>
     public const string Forecasts = nameof(Forecasts);
 
     /// <summary>Also runs with Pacemaker 3.</summary>
