@@ -3,7 +3,7 @@
 # artifacts/benchmarks/RESULTS.md and the figures of each pair. docs/benchmarks.md says what they mean.
 # Needs root, corosync and its libraries (tests/run.sh installs them), and a machine that does nothing else.
 #
-#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 12 minutes; --quick: fewer pairs
+#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 14 minutes; --quick: fewer pairs
 #   benchmarks/run.sh --page [--only TEXT]                        renews the pages' tables whose rows it has measured
 #   benchmarks/run.sh build                                       only builds what the whole run needs
 #   benchmarks/run.sh micro [arguments of BenchmarkDotNet]        the micro-benchmarks
