@@ -12,9 +12,9 @@ internal static class StrictPeer
             await monitor.RunWhileQuorateAsync(WorkAsync, new() { Strict = true });
             return 0;
         }
-        catch (TimeoutException e)
+        catch (TimeoutException e) when (e.Message.Contains("pool is starved", StringComparison.Ordinal))
         {
-            // The work has outlived its grace, which is 0.2 s at the shortest timeouts. A host ends with this code too.
+            // No thread ran the work within its grace, which can be as short as 0.2 s. A host also ends with 1.
             await Console.Error.WriteLineAsync(e.Message);
             return 1;
         }
