@@ -54,8 +54,8 @@ public sealed class IdleTests : CorosyncFixture
             // Tiered compilation would start and stop a thread at any time.
             "env", "DOTNET_TieredCompilation=0",
             "dotnet", program, "idle", _connections.ToString(CultureInfo.InvariantCulture), what);
-        IdleCost nothing = Parse(await peer.ReadLineAsync(Long));
-        IdleCost cost = Parse(await peer.ReadLineAsync(Long));
+        IdleCost nothing = await ReadCostAsync(peer);
+        IdleCost cost = await ReadCostAsync(peer);
         TestContext.Out.WriteLine($"without a connection: {nothing}");
         TestContext.Out.WriteLine($"with {_connections}: {cost}");
         Assert.That((await peer.WaitAsync(Long)).ExitCode, Is.Zero);
@@ -74,7 +74,8 @@ public sealed class IdleTests : CorosyncFixture
         });
     }
 
-    private static IdleCost Parse(string? line) => JsonSerializer.Deserialize<IdleCost>(line!)!;
+    private static async Task<IdleCost> ReadCostAsync(NodeProcess peer) =>
+        JsonSerializer.Deserialize<IdleCost>(await peer.ReadUntilAsync(static _ => true, Long))!;
 
     // corosync exits when it runs out of descriptors, and each connection needs some. This method raises the limit as
     // far as the daemon may go, and returns it.
