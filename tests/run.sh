@@ -16,7 +16,7 @@ names=()
 for argument; do
     case $argument in
     -h | --help) { sed -n '2,/^set /s/^#/#/p' tests/run.sh; echo; cat tests/lanes.txt; } | sed -E 's/^# ?//'; exit ;;
-    --all) names+=(ci builds mutants clusters versions nodes former) ;;
+    --all) names+=(ci builds mutants faults clusters versions nodes former) ;;
     --long) export QUORUM_LONG=46 ;;
     *)
         [[ $argument && ${at_once[$argument]-}${project[$argument]-} ]] ||
