@@ -50,6 +50,7 @@ prepare() { # SUITE LANE..
     case $1 in
     quick) solution=tests/Quick.slnf packages=quick ;;
     ci) packages=ci analyzers=true ;; # They take more than half of the compiler's time.
+    nodes) solution=none made[none]=yes ;; # Its script builds what it needs.
     esac
     echo "tests: building for the suite $1"
     # .ci/run sets QUORUM_RESTORED.

@@ -44,7 +44,7 @@ def make_packages():
 
 
 def make_dotnet_programs():
-    quick = ("-p:RunAnalyzers=false", "--disable-build-servers")
+    quick = ("-p:RunAnalyzers=false", "-nodeReuse:false")
     # In a folder of its own and under a lock, because other tests and the other release may run at the same time.
     artifacts = REPOSITORY / "artifacts/nodes/build"
     artifacts.mkdir(parents=True, exist_ok=True)

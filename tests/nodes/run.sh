@@ -2,6 +2,8 @@
 # Tests our packages, our units and the manual's recipes on nodes that boot. README.md in this folder has the details.
 #
 #   tests/nodes/run.sh RELEASE [CASE..]    bookworm or trixie; a CASE is a part of a name, such as postgresql
+#
+# '!CASE' leaves cases out.
 set -euo pipefail
 fail() { echo "nodes: $*" >&2; exit 1; }
 

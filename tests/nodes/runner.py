@@ -41,10 +41,15 @@ def passes(number, name, case):
 def main(words):
     cases = {name.removeprefix("test_"): case for module in (maintenance_cases, package_cases, recipe_cases)
              for name, case in vars(module).items() if name.startswith("test_")}
-    for word in words:
+    wanted = [word for word in words if not word.startswith("!")] or [""]
+    unwanted = [word[1:] for word in words if word.startswith("!")]
+    for word in wanted + unwanted:
         if not any(word in name for name in cases):
             sys.exit("\n  ".join([f"nodes: no case has '{word}' in its name. The cases are:", *cases]))
-    names = [name for name in cases if not words or any(word in name for word in words)]
+    names = [name for name in cases
+             if any(word in name for word in wanted) and not any(word in name for word in unwanted)]
+    if not names:
+        sys.exit("nodes: these words leave no case")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: interrupted.set())
     run("tests/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
@@ -52,7 +57,7 @@ def main(words):
     builds.make_packages()
     if any("dotnet" in name for name in names):
         builds.make_dotnet_programs()
-    with ThreadPoolExecutor(3) as pool:
+    with ThreadPoolExecutor(4) as pool:
         results = list(pool.map(passes, range(len(names)), names, map(cases.get, names)))
     print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
     return 0 if all(results) else 1
