@@ -3,6 +3,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>What the libraries offered at earlier commits: see tests/compatibility.</summary>
+[Category(Lane.Slow)]
 public sealed class PublicApiTests
 {
     [Test]

@@ -4,6 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>The samples as processes, connected to a simulated daemon.</summary>
+[Category(Lane.Slow)]
 public sealed class SampleTests
 {
     private const string Monitor =

@@ -29,6 +29,7 @@ public class AbortTests : RawDaemonFixture
     }
 
     [Test]
+    [Category(Lane.Slow)]
     public void Abort_ends_a_caller_that_reads_events([Values] bool async)
     {
         for (int round = 0; round < 200; round++)

@@ -45,6 +45,7 @@ public partial class ForeignSemaphoreTests(string library)
     [TestCase(200, 2000, WaitStrategy.Polling)]
     [TestCase(3000, 300, WaitStrategy.Adaptive)]
     [TestCase(3000, 300, WaitStrategy.Blocking)]
+    [Category(Lane.Slow)]
     public async Task Requests_and_events_lose_no_count_and_no_wake_up(int delay, int count, WaitStrategy strategy)
     {
         Match match = await ExchangeAsync(delay, count, strategy);

@@ -12,6 +12,7 @@ public sealed class HostilePeerTests
     private static readonly byte[] Ask = new byte[16];
 
     [Test]
+    [Category(Lane.Slow)]
     public async Task Peer_that_lies_gets_nothing_but_the_documented_exceptions()
     {
         foreach (int seed in Rounds.Seeds)

@@ -27,6 +27,7 @@ public sealed class RequestParallelTests : RawDaemonFixture
     }
 
     [Test]
+    [Category(Lane.Slow)]
     public async Task Answers_of_parallel_callers_are_linearizable()
     {
         Task serving = Task.Factory.StartNew(

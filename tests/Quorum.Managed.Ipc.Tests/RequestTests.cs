@@ -29,6 +29,7 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
 
     // The processor time of this thread, which a busy machine does not lengthen.
     [Test]
+    [Category(Lane.Slow)]
     public void Request_that_waits_sleeps()
     {
         TimeSpan time = TimeSpan.FromSeconds(1);

@@ -32,6 +32,7 @@ public sealed class SeedTests
         Assert.That(Planted.All.Except(Planted.Applied), Is.Empty, "Give these their new text in Planted/faults.txt.");
 
     [Test]
+    [Category(Lane.Slow)]
     public void Seed_takes_the_same_steps_in_another_process_and_after_other_seeds()
     {
         int[] seeds = [.. Enumerable.Range(1, 6)];

@@ -6,6 +6,7 @@ namespace Quorum.Managed.Testing.Tests;
 /// <summary>
 /// A real cluster and a simulated one go through the same changes. Native clients of both see the same events.
 /// </summary>
+[Category(Lane.Slow)]
 public sealed class StoryTests : NativeFixture
 {
     [Test]

@@ -4,6 +4,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
 
+[Category(Lane.Slow)]
 public sealed class LeadersCommandTests
 {
     private readonly string _name = "test-" + Guid.NewGuid().ToString("N");

@@ -45,6 +45,7 @@ public sealed class SilentDaemonTests
     [TestCase("links", "[25] s")]
     [TestCase("leaders", "[25] s")]
     [TestCase("map", "5 s")]
+    [Category(Lane.Slow)]
     public async Task Without_a_limit_it_waits_for_five_seconds(string command, string time)
     {
         CommandRun run = await CommandRun.InvokeAsTypedAsync(command, "--endpoint", _path);

@@ -28,6 +28,7 @@ public sealed class KubernetesSchemaTests
     [TestCase("periodSeconds: 5", "periodSeconds: often")]
     [TestCase("readOnlyRootFilesystem: true", "readOnlyRootFilesystem: perhaps")]
     [TestCase("drop: [ALL]", "dropp: [ALL]")]
+    [Category(Lane.Slow)]
     public void A_misspelt_field_or_a_value_of_another_type_is_refused(string text, string mutant)
     {
         foreach (string file in Manifests)

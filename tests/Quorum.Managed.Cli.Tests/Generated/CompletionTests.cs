@@ -94,6 +94,7 @@ public sealed class CompletionTests
     public Task Bash_completes_what_it_splits(string line, string expected) => BashAsync(line.Split(' '), expected);
 
     [TestCaseSource(nameof(Cases))]
+    [Category(Lane.Slow)]
     public async Task Zsh_completes(string line, string expected)
     {
         GeneratedTools.Require("zsh", "zsh");

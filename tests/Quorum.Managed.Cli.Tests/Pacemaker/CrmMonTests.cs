@@ -22,6 +22,7 @@ public sealed class CrmMonTests
     [TestCase("yes >&2")]
     [TestCase("exec sleep infinity")]
     [TestCase("sleep infinity & wait")]
+    [Category(Lane.Slow)]
     public async Task No_answer_is_none_and_nothing_is_left(string script) =>
         Assert.That(await AskAsync(script), Is.Null);
 

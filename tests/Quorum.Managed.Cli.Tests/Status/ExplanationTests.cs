@@ -42,6 +42,7 @@ public sealed class ExplanationTests
 
     // The connection that judged the stall tells of it too.
     [Test]
+    [Category(Lane.Slow)]
     public async Task Status_reports_a_recent_stall()
     {
         SimulatedCluster cluster = new(3);

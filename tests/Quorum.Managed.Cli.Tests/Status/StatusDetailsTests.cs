@@ -9,6 +9,7 @@ using Quorum.Managed.TestSupport.Raw;
 namespace Quorum.Managed.Cli.Tests;
 
 // The services around quorum may be silent or talk nonsense: the answer of status is the same.
+[Category(Lane.Slow)]
 public sealed class StatusDetailsTests
 {
     // cmap tells whether the daemon is alive in its ring. One that is silent lets no yes pass: that of a daemon that

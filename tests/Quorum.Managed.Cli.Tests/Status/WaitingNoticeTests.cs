@@ -32,6 +32,7 @@ public sealed class WaitingNoticeTests
 
     // The message names the random folder of each connection.
     [Test]
+    [Category(Lane.Slow)]
     public async Task Reason_whose_text_changes_at_each_attempt_is_reported_once()
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();

@@ -7,6 +7,7 @@ using Quorum.Managed.TestSupport.Raw;
 namespace Quorum.Managed.Testing.Tests;
 
 // How long an elected term lasts, and what its process says when the term ends.
+[Category(Lane.Slow)]
 public sealed class ElectedTermTests : SimulatorFixture
 {
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(10);

@@ -104,6 +104,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     [TestCase(true, 11, true)]
     [TestCase(true, 0, false)]
     [TestCase(false, 11, false)]
+    [Category(Lane.Slow)]
     public async Task Leader_stays_in_the_group_only_as_a_candidate_after_a_steady_term(
         bool staysCandidate, int seconds, bool stays)
     {

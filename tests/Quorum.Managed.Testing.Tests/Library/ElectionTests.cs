@@ -7,6 +7,7 @@ namespace Quorum.Managed.Testing.Tests;
 /// <summary>Elections of processes on three simulated nodes.</summary>
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
 [Parallelizable(ParallelScope.Children)]
+[Category(Lane.Slow)]
 public sealed class ElectionTests
 {
     private const byte Claim = 2;
@@ -39,6 +40,7 @@ public sealed class ElectionTests
     private string MemoryPath => "/dev/shm/quorum_managed.election." + _name;
 
     [Test]
+    [Category(Lane.Quick)]
     public async Task A_node_that_is_cut_off_is_followed_by_another_one_with_a_higher_token()
     {
         StartAll();

@@ -20,6 +20,7 @@ public sealed class ExplanationTests
     ];
 
     [Test]
+    [Category(Lane.Slow)]
     public async Task Forecast_matches_what_the_simulated_cluster_then_does()
     {
         int seed = Environment.TickCount;

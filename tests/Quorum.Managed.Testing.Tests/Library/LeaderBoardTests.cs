@@ -35,6 +35,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
     // The change comes between an answer of cmap and its use: at each answer of the first two readings in turn.
     [TestCase(true)]
     [TestCase(false)]
+    [Category(Lane.Slow)]
     public async Task Change_during_a_reading_is_not_missed(bool isOfName)
     {
         const string NameKey = "nodelist.node.0.name";

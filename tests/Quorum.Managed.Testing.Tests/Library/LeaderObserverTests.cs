@@ -4,6 +4,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
+[Category(Lane.Slow)]
 public sealed class LeaderObserverTests
 {
     private SimulatorGroup _nodes = null!;

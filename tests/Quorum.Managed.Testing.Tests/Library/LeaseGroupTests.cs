@@ -6,6 +6,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Testing.Tests;
 
 /// <summary>The group in which a process sends the messages of its leases.</summary>
+[Category(Lane.Slow)]
 public sealed class LeaseGroupTests
 {
     private const string Prefix = "quorum_managed.lease.";

@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Testing.Tests;
 
 // What a candidate with LeaderSource.Automatic does and says while Pacemaker gives it no term.
+[Category(Lane.Slow)]
 public sealed class WaitForPacemakerTests : SimulatorFixture
 {
     private const string Controllers = "crmd\0";

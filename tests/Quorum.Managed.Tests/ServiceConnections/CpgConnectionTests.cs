@@ -85,6 +85,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
 
     // LeaderElection.DisposeAsync waits for such a join.
     [Test]
+    [Category(Lane.Slow)]
     public async Task Cancelled_join_of_an_election_ends_after_its_limit_if_the_daemon_never_confirms_the_end()
     {
         TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
