@@ -94,6 +94,7 @@ public sealed class CompatibilityTests
 
     // A service was upgraded, and its tests were not. The old package asks for "0.2.1 or newer" of the others.
     [Test]
+    [Category(Lane.Rare)]
     public async Task One_old_package_beside_new_ones_fails_the_build_with_its_name()
     {
         string folder = Path.Combine(Projects, "mixed");

@@ -149,6 +149,7 @@ public sealed class PackageTests
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Library_installs_by_the_line_of_the_readme_and_its_program_runs()
     {
         string project = Path.Combine(PackageFeed.Folder, "Reader");

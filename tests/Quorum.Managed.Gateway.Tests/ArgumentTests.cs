@@ -30,6 +30,7 @@ public sealed class ArgumentTests
     [TestCase("--on-change-timeout never", "--on-change-timeout")]
     [TestCase("--no-such-option", "--no-such-option")]
     [TestCase("word", "word")]
+    [Category(Lane.Rare)]
     public async Task Bad_option_exits_64_with_one_line(string arguments, string named)
     {
         CommandResult result = await RunAsync(arguments.Split(' '));

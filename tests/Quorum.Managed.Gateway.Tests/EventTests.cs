@@ -48,6 +48,7 @@ public sealed class EventTests : SimulatedFixture
 
     // The readers would be owed more than a gigabyte.
     [Test]
+    [Category(Lane.Rare)]
     public async Task Readers_that_do_not_read_cost_no_memory_and_get_the_newest()
     {
         await using GatewayProcess gateway = await StartLiveAsync();

@@ -5,6 +5,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>An output that fails takes no other with it, and a second gateway leaves the first alone.</summary>
+[Category(Lane.Rare)]
 public sealed class FailingOutputTests : SimulatedFixture
 {
     private string State => Path.Combine(Folder, "state");

@@ -15,6 +15,7 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
     public void TakeAnAnswerForLostSoon() => Connection.Requests.AnswerTimeout = TimeSpan.FromSeconds(1);
 
     [Test]
+    [Category(Lane.Slow)]
     public void An_answer_that_never_comes_ends_the_connection_and_not_every_later_call([Values] bool async)
     {
         Assert.ThrowsAsync<IpcException>(() => Start(async, Short, out _));
@@ -28,6 +29,7 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
     }
 
     [Test]
+    [Category(Lane.Slow)]
     public async Task A_daemon_that_takes_no_request_may_stand_still_for_longer([Values] bool async)
     {
         // The request lies there unread, as while the daemon stands still or forms a ring.

@@ -3,15 +3,14 @@ namespace Quorum.Managed.Simulation.Tests;
 // The library as it is, through fixed seeds. tests/simulate.sh runs others.
 public sealed class SeedTests
 {
-    private const int Seeds = 150;
-
-    [Test]
+    [TestCase(50)]
+    [TestCase(150, Category = Lane.Rare)]
     [Category(Lane.Slow)]
-    public void Fixed_seeds_break_no_promise()
+    public void Fixed_seeds_break_no_promise(int seeds)
     {
         using Campaign campaign = new();
 
-        Outcome[] outcomes = [.. campaign.Run(Enumerable.Range(1, Seeds))];
+        Outcome[] outcomes = [.. campaign.Run(Enumerable.Range(1, seeds))];
 
         if (Array.Find(outcomes, static outcome => outcome.Violation is not null) is { } failed)
         {
@@ -21,8 +20,8 @@ public sealed class SeedTests
 
         // Seeds that try less would pass too.
         Tally tally = outcomes.Aggregate(default(Tally), static (sum, outcome) => sum + outcome.Tally);
-        Assert.That(tally.EarlyEnds, Is.LessThanOrEqualTo(Seeds / 50));
-        Assert.That(tally.Faults, Is.GreaterThan(40 * Seeds));
+        Assert.That(tally.EarlyEnds, Is.LessThanOrEqualTo(seeds / 50));
+        Assert.That(tally.Faults, Is.GreaterThan(40 * seeds));
         Assert.That(tally.DuringWork, Is.GreaterThan(tally.Faults / 2));
         Assert.That(tally.NearLeaseEnd, Is.GreaterThan(tally.Faults / 40));
     }

@@ -40,6 +40,7 @@ public sealed class NoNativeLibraryTests : CorosyncFixture
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Published_output_has_no_native_library_and_imports_libc_only()
     {
         string output = Directory.CreateTempSubdirectory("quorum-publish-").FullName;

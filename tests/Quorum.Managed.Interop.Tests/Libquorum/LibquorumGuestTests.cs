@@ -46,6 +46,7 @@ public sealed class LibquorumGuestTests : CorosyncFixture
     // Over sockets, because the rings of so many handles would take 340 MB. A daemon stays slower after so many
     // connections, so the test has its own.
     [Test]
+    [Category(Lane.Rare)]
     public async Task Program_that_forgets_its_handles_gets_an_error_before_the_heap_is_full()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Ipc = ClusterIpc.Socket });
@@ -73,6 +74,7 @@ public sealed class LibquorumGuestTests : CorosyncFixture
         "mount -t tmpfs none /proc; mount -t tmpfs none /sys; $0 without_proc", Guest);
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Connections_calls_and_threads_leave_no_memory([Values] ClusterIpc ipc)
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync(new() { Ipc = ipc, Uids = Users });

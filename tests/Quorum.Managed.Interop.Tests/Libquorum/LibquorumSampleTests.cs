@@ -5,6 +5,7 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 /// <summary>The commands of samples/Libquorum, as written. Only the library is not compiled again.</summary>
 [Category(Lane.Libquorum)]
 [NotWith(Surroundings.OtherReleases, "It compares with this machine's libquorum and its programs.")]
+[Category(Lane.Rare)]
 public sealed class LibquorumSampleTests : CorosyncFixture
 {
     private const string Sample = "samples/Libquorum/";

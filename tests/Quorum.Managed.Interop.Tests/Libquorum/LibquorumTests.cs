@@ -53,6 +53,7 @@ public sealed partial class LibquorumTests : CorosyncFixture
     }
 
     [Test]
+    [Category(Lane.Rare)]
     public async Task Check_of_a_release_passes_the_file_and_refuses_a_library_that_does_not_work()
     {
         string script = Path.Combine(Repository.Root, "deploy/check-libquorum.sh");
