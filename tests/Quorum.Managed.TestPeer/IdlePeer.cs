@@ -9,8 +9,14 @@ internal static class IdlePeer
 {
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
-    // With the smallest rings, 500 connections fit into the /dev/shm of a container.
-    private static readonly QuorumConnectionOptions Options = new() { MaxMessageSize = WireLimits.MinMaxMessageSize };
+
+    private static readonly QuorumConnectionOptions Options = new()
+    {
+        // With the smallest rings, 500 connections fit into the /dev/shm of a container.
+        MaxMessageSize = WireLimits.MinMaxMessageSize,
+        ConnectTimeout = Wait.Bound,
+        RequestTimeout = Wait.Bound,
+    };
 
     public static async Task<int> RunAsync(int connections, bool waiting)
     {
