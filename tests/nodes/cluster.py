@@ -114,6 +114,12 @@ class Cluster:
     def other_than(self, node):
         return [other for other in self.nodes if other is not node]
 
+    def delay_starts_of_corosync(self):
+        """For a case that has the default lease duration, and counts stops. A corosync that is back before all others
+        have noticed its absence can hold up messages for longer than that lease: see docs/maintenance.md."""
+        for node in self.nodes:
+            node.edit("corosync", "[Service]\nExecStartPre=sleep 3\n")
+
     def start_pacemaker(self):
         """These nodes have no power switch. A failed stop, which would have a node fenced, fails until_whole."""
         self.everywhere("systemctl enable --now pacemaker")

@@ -83,6 +83,7 @@ def test_longer_grace_lets_the_program_finish_when_pacemaker_takes_the_lead(clus
 
 def test_elected_leader_finishes_in_each_step(cluster):
     cluster.boot()
+    cluster.delay_starts_of_corosync()
     program = Program(cluster, UNIT).enable()
     hand_over_in_each_step(program)
     for event in program.events():
@@ -101,6 +102,21 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
     for name, step in [*STEPS.items()] * 2:
         with program.handover(f"{name} without {missing}") as node:
             step(node)
+
+
+def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(cluster):
+    cluster.boot()
+    default = Program(cluster, "quorum-leader@default", 0).enable()
+    longer = Program(cluster, UNIT, 0).enable(manual.block("docs/exec.md", "LEADER_OPTIONS="))
+    node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
+    route = f"blackhole 10.77.0.{longer.leader().number}"
+    with longer.undisturbed():
+        node.run(f"systemctl stop corosync; ip route add {route}; systemctl start corosync")
+        until(lambda: len(default.events()) > 1, "the default lease ends")
+        node.run(f"ip route delete {route}")
+        assert default.leader()
+    history = " ".join(event.what for event in default.events())
+    assert re.fullmatch("(started stopping finished )+started", history), default.events()
 
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
@@ -228,6 +244,7 @@ def test_postgresql_needs_no_recovery_and_loses_no_row(cluster):
 
 def test_dotnet_sample_stops_while_it_still_leads_in_each_step(cluster):
     cluster.boot()
+    cluster.delay_starts_of_corosync()
     cluster.everywhere("cd /shared/built\n" + manual.block("samples/Leader/README.md", "systemctl enable"))
 
     def term_after(token):

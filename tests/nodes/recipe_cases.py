@@ -161,6 +161,7 @@ def test_address_of_keepalived_follows_quorum_and_the_leader(cluster):
     holder.machine("heal")
     cluster.until_whole()
 
+    cluster.delay_starts_of_corosync()
     program = Program(cluster, "quorum-leader@billing", 0).enable()
     for node in cluster.nodes:
         node.edit("quorum-gateway", manual.block("docs/keepalived.md", "--leader billing"))
