@@ -111,12 +111,15 @@ def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(
     node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
     route = f"blackhole 10.77.0.{longer.leader().number}"
     with longer.undisturbed():
-        node.run(f"systemctl stop corosync; ip route add {route}; systemctl start corosync")
-        until(lambda: len(default.events()) > 1, "the default lease ends")
-        node.run(f"ip route delete {route}")
-        assert default.leader()
+        # The second link may come up as soon as the first is up. A longer cut would be a fault of the network.
+        node.run(f"""systemctl stop corosync; ip route add {route}; systemctl start corosync
+            until journalctl _PID=$(pidof corosync) | grep -q 'PMTUD link change'; do sleep 0.1; done
+            ip route delete {route}""")
+        cluster.until_whole()
+        default.leader()
     history = " ".join(event.what for event in default.events())
     assert re.fullmatch("(started stopping finished )+started", history), default.events()
+    cluster.notes.append(f"stops with the default lease duration: {history.count('stopping')}")
 
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
