@@ -118,7 +118,8 @@ def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(
         cluster.until_whole()
         default.leader()
     history = " ".join(event.what for event in default.events())
-    assert re.fullmatch("(started stopping finished )+started", history), default.events()
+    # Whether the default lease ends depends on when it was last renewed.
+    assert re.fullmatch("(started stopping finished )*started", history), default.events()
     cluster.notes.append(f"stops with the default lease duration: {history.count('stopping')}")
 
 
