@@ -145,15 +145,17 @@ class Trial:
     """The programs of one release during one fault."""
 
     def __init__(self, release, niceness):
+        self.commands, self.niceness = release.commands, niceness
         self.events = collections.defaultdict(list)
         self.lock = threading.Lock()
         self.processes, self.readers = {}, []
-        for name, command in release.commands.items():
-            self.processes[name] = subprocess.Popen(
-                [ROOT / 'tests/cluster', 'exec', '1', 'nice', '-n', str(niceness), 'setpriv', '--pdeathsig', 'KILL',
-                 *command], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-            self.readers.append(threading.Thread(target=self.read, args=(name,), daemon=True))
-            self.readers[-1].start()
+
+    def start(self, name):
+        self.processes[name] = subprocess.Popen(
+            [ROOT / 'tests/cluster', 'exec', '1', 'nice', '-n', str(self.niceness), 'setpriv', '--pdeathsig', 'KILL',
+             *self.commands[name]], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.readers.append(threading.Thread(target=self.read, args=(name,), daemon=True))
+        self.readers[-1].start()
 
     def read(self, name):
         for line in self.processes[name].stdout:
@@ -219,14 +221,28 @@ def facts(events, fault, over, is_process):
     return found
 
 
-def wait_until_all_work(trials):
-    """Returns the programs that still do nothing when the patience ends."""
+def wait_until_all_work(trials, given_up=()):
+    """Returns the programs that still do nothing when the patience ends. It does not wait for those given up."""
     start = time.monotonic()
     while True:
         time.sleep(0.2)
         idle = [program for trial in trials for program in trial.idle(max(start, time.monotonic() - RECENT))]
-        if not idle or time.monotonic() > start + PATIENCE:
+        if set(idle) <= set(given_up) or time.monotonic() > start + PATIENCE:
             return idle
+
+
+def start_in_pairs(trials):
+    """Starts a process of each release, and the next pair when these work. Returns the programs that do not work.
+
+    If all processes start at once on two processors, their thread pools stall for over 2 s. A monitor of either release
+    then loses its yes before the fault, and a program that runs only once shows nothing of that fault.
+    """
+    idle = []
+    for name in trials[0].commands:
+        for trial in trials:
+            trial.start(name)
+        idle = wait_until_all_work(trials, given_up=idle)
+    return idle
 
 
 def node_dies():
@@ -258,7 +274,7 @@ def play(fault, releases):
     trials = [Trial(release, 0 if fault == 'busy' else -15) for release in releases]
     patience = 0
     try:
-        if idle := wait_until_all_work(trials):
+        if idle := start_in_pairs(trials):
             print(f'  before the fault, these did not work: {" ".join(idle)}')
         start, over = time.monotonic(), None
         if FAULTS[fault]:
@@ -302,7 +318,7 @@ def differences(former, today, intended):
 
 def compare(fault, releases, verbose):
     lasting = None
-    for _ in range(TRIES):
+    for attempt in range(1, TRIES + 1):
         former, today = play(fault, releases)
         if verbose:
             for program in sorted(today):
@@ -310,12 +326,14 @@ def compare(fault, releases, verbose):
                     f'{fact} {former.get(program, {}).get(fact, "never")} | {value}'
                     for fact, value in today[program].items()))
         found = differences(former, today, INTENDED)
+        for (program, fact), (then, now) in found.items():
+            print(f'  {fault}, try {attempt}: {program}, {fact}: {then} with the former release, {now} today')
         lasting = found if lasting is None else {key: found[key] for key in found if key in lasting}
         if not lasting:
             break
     print(f'{fault}: {len(today)} programs, {len(lasting)} differences')
-    for (program, fact), (then, now) in lasting.items():
-        print(f'  {program}, {fact}: {then} with the former release, {now} today')
+    for program, fact in lasting:
+        print(f'  in each try: {program}, {fact}')
     return not lasting
 
 
