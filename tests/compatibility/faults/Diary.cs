@@ -8,6 +8,9 @@ internal sealed class Diary(string program)
     private static readonly ConcurrentDictionary<string, Diary> All = new();
     private static readonly Task Fault = Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning);
 
+    // A registration that nothing holds may be collected after 1,000 more calls on its monitor.
+    private readonly List<CancellationTokenRegistration> _alarms = [];
+
     public static Diary Of(string program) => All.GetOrAdd(program, static name => new Diary(name));
 
     public async Task OnceAsync(Func<Task<bool>> call)
@@ -77,7 +80,7 @@ internal sealed class Diary(string program)
     // Work that leaves an emergency stop on its token. isLost: whether there is a reason for it.
     public Task AlarmAsync(Func<bool> isLost, CancellationToken lost)
     {
-        _ = lost.Register(() => Say(isLost() ? "alarm on a loss" : "alarm while all is well"));
+        _alarms.Add(lost.Register(() => Say(isLost() ? "alarm on a loss" : "alarm while all is well")));
         return Task.CompletedTask;
     }
 
