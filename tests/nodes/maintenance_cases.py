@@ -99,8 +99,11 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
     # In the end, each candidate has started while a node was missing.
     missing = cluster.nodes.pop()
     missing.machine("shutdown")
+    cluster.until_whole()
     for name, step in [*STEPS.items()] * 2:
         with program.handover(f"{name} without {missing}") as node:
+            # The manual asks to wait for a consensus timeout after a node has left. A new lease waits for that long.
+            node.run("quorum exec --strict -- true")
             step(node)
 
 
