@@ -76,6 +76,8 @@ def test_upgrade_says_what_to_do_if_pacemaker_has_the_leader_unit_as_a_resource(
     cluster.start_pacemaker()
     program = Program(cluster, "quorum-leader@billing", 3)
     node.run(f"pcs resource create billing ocf:quorum:leader; pcs resource create unit systemd:{program.unit} clone")
+    # Without an order, Pacemaker stops both at once, and the program can get a SIGTERM for each.
+    node.run("pcs constraint order billing then unit-clone kind=Optional")
     until(program.events, "Pacemaker starts the program")
     assert "systemctl edit --full quorum-leader@.service" in node.run(upgrade)
     edited = node.run("sed '/^PartOf=/d; /^After=/s/ pacemaker.service//' /lib/systemd/system/quorum-leader@.service")
