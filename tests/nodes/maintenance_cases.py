@@ -102,7 +102,7 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
     cluster.until_whole()
     for name, step in [*STEPS.items()] * 2:
         with program.handover(f"{name} without {missing}") as node:
-            # The manual asks to wait for a consensus timeout after a node has left. A new lease waits for that long.
+            # As the manual advises after a node has left. Without a new lease, the next leader waits for the duration.
             node.run("quorum exec --strict -- true")
             step(node)
 
