@@ -12,7 +12,9 @@ fail() { echo "make-image: $*" >&2; exit 1; }
 ((EUID == 0)) || fail "this needs root"
 image=/var/tmp/quorum-machines/$1
 packages=systemd,systemd-sysv,dbus,libpam-systemd,corosync,pacemaker,pacemaker-cli-utils,pcs
-packages+=,cron,curl,iproute2,procps,keepalived,haproxy,postgresql,rpm,needrestart
+packages+=,cron,curl,iproute2,procps,keepalived,haproxy,postgresql,rpm,needrestart,corosync-qdevice,corosync-qnetd
+# Debian 12 has neither Quadlet nor "docker compose".
+[[ $1 == bookworm ]] || packages+=,docker.io,docker-cli,docker-buildx,docker-compose,podman,catatonit
 
 mkdir -p "${image%/*}"
 exec 9>"$image.lock"
@@ -28,6 +30,7 @@ if ! grep -qsxF "$packages" "$image/etc/quorum-machines"; then
         "$1" "$image" ${QUORUM_DEBIAN_MIRROR:+"$QUORUM_DEBIAN_MIRROR"} >"$image.log" 2>&1 9<&- ||
         { tail -n 5 "$image.log" >&2; fail "mmdebstrap of $1 failed"; }
     rm -f "$image"/etc/systemd/system/*.wants/{pacemaker,pcsd*,keepalived,haproxy,postgresql}.service \
+        "$image"/etc/systemd/system/*.wants/{corosync-q,docker,containerd,podman,netavark}* \
         "$image"/etc/systemd/system/timers.target.wants/*
     ln -s /dev/null "$image/etc/systemd/system/console-getty.service"
     : >"$image/etc/machine-id"
