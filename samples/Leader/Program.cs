@@ -1,12 +1,12 @@
-// Only one of the processes that run this program does the work: it prints a line every second. To run the program on
-// each node of a cluster: dotnet run --project samples/Leader
+// Run this on each node. One of the processes does the work.
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddLeaderElection("billing", static settings => settings.Value = Environment.MachineName);
+// 15 s fits three nodes at default timing. With Pacemaker, write settings.Source = LeaderSource.Pacemaker instead.
+builder.Services.AddLeaderElection("billing", static settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
 builder.Services.AddHostedService<Invoices>();
 await builder.Build().RunAsync();
 

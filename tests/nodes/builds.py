@@ -9,6 +9,7 @@ from cluster import BUILT, REPOSITORY, WORK, run
 
 # The last release whose units did not stop and start with corosync.
 FORMER_VERSION, FORMER_COMMIT = "0.6.0", "824d4217"
+PACKAGES = WORK / "packages"
 
 
 def make_packages():
@@ -43,13 +44,33 @@ def make_packages():
             QUORUM_PROGRAMS=programs.parent, QuorumVersion=FORMER_VERSION, SOURCE_DATE_EPOCH="1700000000")
 
 
+def with_pacemaker(source):
+    """Changes a program as the README of samples/Leader says."""
+    changed, count = re.subn(r"settings\.LeaseDuration = [\w.]+\(\d+\)",
+                             manual.span("samples/Leader/README.md", "LeaderSource.Pacemaker"), source)
+    assert count == 1, source
+    return changed
+
+
+def copy_leader_sample():
+    """Makes a user's project of the sample, which takes our packages."""
+    project = WORK / "Leader"
+    if not project.exists():
+        shutil.copytree(REPOSITORY / "samples/Leader", project, ignore=shutil.ignore_patterns("bin", "obj"))
+        # Under a lock, because the other release may run at the same time.
+        run("flock", "--close", "tests/nodes", "deploy/add-feed.sh", project, timeout=None)
+        # The machine's own folder of packages may have an older build of this version.
+        run("dotnet", "restore", project, "--packages", PACKAGES, "-nodeReuse:false", timeout=None)
+    return project
+
+
 def make_dotnet_programs():
     quick = ("-p:RunAnalyzers=false", "-nodeReuse:false")
-    # In a folder of its own and under a lock, because other tests and the other release may run at the same time.
-    artifacts = REPOSITORY / "artifacts/nodes/build"
-    artifacts.mkdir(parents=True, exist_ok=True)
-    run("flock", "--close", artifacts, "dotnet", "publish", "samples/Leader", "-o", BUILT / "billing",
-        "--artifacts-path", artifacts, *quick, timeout=None)
+    sample = copy_leader_sample()
+    source = (sample / "Program.cs").read_text()
+    for name, text in (("billing-pacemaker", with_pacemaker(source)), ("billing", source)):
+        (sample / "Program.cs").write_text(text)
+        run("dotnet", "publish", sample, "--no-restore", "-o", BUILT / name, *quick, timeout=None)
     shutil.copy(REPOSITORY / "samples/Leader/billing.service", BUILT)
 
     # A .NET host that tells systemd that it is ready, with the line of the manual.

@@ -39,7 +39,7 @@ def hand_over_in_each_step(program):
         assert program.leader() is not node
         STEPS["stop and start of corosync"](node)
     with program.handover("restart of the unit") as node:
-        node.run(f"systemctl restart {UNIT}")
+        node.run(f"systemctl restart {program.unit}")
     for step in STEPS.values():
         with program.undisturbed():
             step(program.cluster.other_than(program.leader())[0])
@@ -102,7 +102,7 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
     cluster.until_whole()
     for name, step in [*STEPS.items()] * 2:
         with program.handover(f"{name} without {missing}") as node:
-            # As the manual advises after a node has left. Without a new lease, the next leader waits for the duration.
+            # Waits for a new lease. If the leader ends just after a node has left, the next one waits for the duration.
             node.run("quorum exec --strict -- true")
             step(node)
 
@@ -111,19 +111,45 @@ def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(
     cluster.boot()
     default = Program(cluster, "quorum-leader@default", 0).enable()
     longer = Program(cluster, UNIT, 0).enable(manual.block("docs/exec.md", "LEADER_OPTIONS="))
-    node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
-    route = f"blackhole 10.77.0.{longer.leader().number}"
-    with longer.undisturbed():
-        # The second link may come up as soon as the first is up. A longer cut would be a fault of the network.
-        node.run(f"""systemctl stop corosync; ip route add {route}; systemctl start corosync
-            until journalctl _PID=$(pidof corosync) | grep -q 'PMTUD link change'; do sleep 0.1; done
-            ip route delete {route}""")
-        cluster.until_whole()
-        default.leader()
-    history = " ".join(event.what for event in default.events())
-    # Whether the default lease ends depends on when it was last renewed.
-    assert re.fullmatch("(started stopping finished )*started", history), default.events()
-    cluster.notes.append(f"stops with the default lease duration: {history.count('stopping')}")
+    # The program with the default lease shows that the fault has happened. That depends on when it last renewed.
+    for restarts in range(1, 16):
+        node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
+        route = f"blackhole 10.77.0.{longer.leader().number}"
+        with longer.undisturbed():
+            # The second link may come up as soon as the first is up. A longer cut would be a fault of the network.
+            node.run(f"""systemctl stop corosync; ip route add {route}; systemctl start corosync
+                until journalctl _PID=$(pidof corosync) | grep -q 'PMTUD link change'; do sleep 0.1; done
+                ip route delete {route}""")
+            cluster.until_whole()
+            default.leader()
+        history = " ".join(event.what for event in default.events())
+        if history != "started":
+            break
+    assert history != "started", f"none of {restarts} restarts has ended the default lease, so this case shows nothing"
+    assert re.fullmatch("(started stopping finished )+started", history), default.events()
+    cluster.notes.append(f"restart {restarts} has ended the default lease")
+
+
+def test_quorum_device_outlasts_the_programs_that_need_its_vote(cluster):
+    node, _, arbiter = cluster.boot()
+    cluster.everywhere("systemctl disable --now corosync")
+    arbiter.run("systemd-run -p RuntimeDirectory=corosync-qnetd corosync-qnetd -f -s off")
+    # The arbiter stays in the node list. With lms, the two others then have quorum only through the device.
+    cluster.nodes.remove(arbiter)
+    device = r"device {\nmodel: net\nnet {\ntls: off\nhost: node3\nalgorithm: lms\n}\n}"
+    cluster.everywhere(f"""sed -i '/provider:/a wait_for_all: 0\\n{device}' /etc/corosync/corosync.conf
+        systemctl enable --now corosync corosync-qdevice""")
+    for each in cluster.nodes:
+        each.until("corosync-quorumtool | grep 'Total votes: *4'")
+    programs = [Program(cluster, UNIT), Program(cluster, "quorum-exec@mail"),
+                Program(cluster, "quorum-notify@web", ready="systemd-notify --ready")]
+    for program in programs:
+        node.run(f"systemctl enable --now {program.unit}")
+        program.until_started(node)
+    node.machine("shutdown")
+    node.machine("boot")
+    for program in programs:
+        assert program.history(node)[:3] == ["started", "stopping", "finished"], (program.unit, program.events())
 
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
@@ -182,6 +208,7 @@ def test_corosync_waits_for_the_whole_stop_grace_and_no_longer(cluster):
 
 def test_programs_of_every_node_finish_in_each_step(cluster):
     node, *others = cluster.boot()
+    cluster.delay_starts_of_corosync()
     plain = Program(cluster, "quorum-notify@plain", 3, "systemd-notify --ready").enable()
     main = Program(cluster, "quorum-notify@main", 3, "systemd-notify --ready --pid=$$").enable()
     edited = Program(cluster, "quorum-exec@edited", 3).enable()
@@ -251,7 +278,6 @@ def test_postgresql_needs_no_recovery_and_loses_no_row(cluster):
 
 def test_dotnet_sample_stops_while_it_still_leads_in_each_step(cluster):
     cluster.boot()
-    cluster.delay_starts_of_corosync()
     cluster.everywhere("cd /shared/built\n" + manual.block("samples/Leader/README.md", "systemctl enable"))
 
     def term_after(token):
@@ -273,5 +299,5 @@ def test_dotnet_sample_stops_while_it_still_leads_in_each_step(cluster):
     take_each_step(0)
     cluster.everywhere("systemctl disable --now billing; journalctl --rotate; rm /var/log/journal/*/*@*")
     create_leader_resource(cluster)
-    cluster.everywhere("systemctl enable --now billing")
+    cluster.everywhere("cp /shared/built/billing-pacemaker/* /opt/billing; systemctl enable --now billing")
     take_each_step(0)

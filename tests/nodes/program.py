@@ -7,24 +7,35 @@ from cluster import until
 Event = namedtuple("Event", "time node what token")
 
 SCRIPT = """#!/bin/bash
-say() {{ echo "$EPOCHREALTIME ${{HOSTNAME#node}} $1 ${{QUORUM_FENCING_TOKEN:-0}}" >>/shared/{name}.log; }}
+say() {{ echo "$EPOCHREALTIME ${{HOSTNAME#node}} $1 ${{QUORUM_FENCING_TOKEN:-0}}" >>{log}; }}
 trap 'say stopping; sleep {stop_time}; say finished; exit 0' TERM
 trap 'exit 0' USR1
+{lock}
 say started
 {ready}
 while :; do sleep infinity & wait; done
 """
+# All processes of a program inherit the lock, and all nodes share one kernel.
+LOCK = "exec 9<{log}; flock --nonblock 9 || say overlap"
+
+
+def script(log, stop_time, ready="", is_leader=True):
+    return SCRIPT.format(log=log, stop_time=stop_time, ready=ready, lock=LOCK.format(log=log) if is_leader else "")
 
 
 class Program:
     # The default is longer than any time that a program has after a fault.
     def __init__(self, cluster, unit, stop_time=10, ready=""):
         self.cluster, self.nodes, self.unit = cluster, [*cluster.nodes], unit
-        name = unit.split("@")[1]
+        name = unit.split("@")[-1]
         self.log = cluster.shared / f"{name}.log"
         self.log.touch()
-        for node in cluster.nodes:
-            node.write(f"/usr/local/bin/{name}", SCRIPT.format(name=name, stop_time=stop_time, ready=ready), 755)
+        self.install(name, stop_time, ready)
+
+    def install(self, name, stop_time, ready):
+        text = script(f"/shared/{name}.log", stop_time, ready, self.unit.startswith("quorum-leader@"))
+        for node in self.nodes:
+            node.write(f"/usr/local/bin/{name}", text, 755)
 
     def enable(self, lines=""):
         for node in self.cluster.nodes if lines else ():
@@ -47,6 +58,9 @@ class Program:
         until(lambda: self.events()[-1].what == "started", f"{self.unit} has a leader")
         return self.events()[-1].node
 
+    def expect_running(self, node, step):
+        assert node.state(self.unit) == "active", f"{self.unit} stays stopped after {step}"
+
     @contextmanager
     def handover(self, step, finishes=True):
         """Gives the leader's node to a step, which must stop the program once. Only then may the next one start."""
@@ -55,7 +69,7 @@ class Program:
         yield node
         until(lambda: any(event.what == "started" for event in self.events()[first + 1:]), f"one leads after {step}")
         self.cluster.until_whole()
-        assert node.state(self.unit) == "active", f"{self.unit} stays stopped after {step}"
+        self.expect_running(node, step)
         old, *stop, new = self.events()[first:]
         # A fault during a stop sends SIGTERM once more.
         expected = ["stopping", "finished"] if finishes else ["stopping"] * max(len(stop), 1)

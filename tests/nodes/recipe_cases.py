@@ -31,6 +31,56 @@ def test_haproxy_comes_back_after_each_loss_of_quorum(cluster):
     assert "All workers exited" in node.journal(unit).rsplit("Stopping quorum-notify", 1)[1]
 
 
+def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_cut_off(cluster):
+    node, other, _ = cluster.boot()
+    cluster.start_pacemaker()
+
+    def on_this_node(create):
+        return f"""{create.strip().replace("mysvc", "NAME")} --disabled
+            pcs constraint location NAME avoids node2 node3; pcs resource enable NAME"""
+
+    exec_ = "systemd-run quorum exec --restart"
+    elected = manual.block("docs/exec.md", "LEADER_OPTIONS=")
+    leased = {
+        "strict": "systemctl start quorum-exec@NAME",
+        "notify": "systemctl start quorum-notify@NAME",
+        "leader": "systemctl start quorum-leader@NAME",
+        "sigint": "systemctl start quorum-leader@NAME",
+        "mixed": f"{exec_} --strict --kill-mode mixed -- NAME",
+        "scope": f"{exec_} --strict -- systemd-run --scope NAME",
+        "user": f"{exec_} --strict -- runuser -u nobody NAME",
+        "nice": f"{exec_} --strict -- {manual.span('docs/guarantees.md', 'nice')} NAME",
+        "resource": on_this_node(manual.block("docs/pacemaker.md", "systemd:quorum-exec@")),
+        "anything": on_this_node(manual.block("docs/pacemaker.md", "binfile=").replace("exec ", "exec --strict ")),
+    }
+    live = {"plain": f"{exec_} -- NAME", "standby": f"{exec_} --pacemaker -- NAME"}
+    node.edit("quorum-leader@deaf-leader", elected)
+    node.edit("quorum-leader@deaf-sigint", elected + manual.block("docs/exec.md", "KillSignal="))
+    for name, command in (leased | live).items():
+        (cluster.shared / name).touch()
+        # Both of its processes hold the lock.
+        node.write(f"/usr/local/bin/deaf-{name}", f"""#!/bin/bash
+            trap '' TERM INT; exec 9</shared/{name}; flock 9; systemd-notify --ready --pid=$$
+            setsid sleep infinity & wait""", 755)
+        node.run(command.replace("NAME", f"deaf-{name}"))
+
+    def running(names):
+        return f"for name in {' '.join(names)}; do flock --nonblock /shared/$name true || echo $name; done"
+
+    until(lambda: other.run(running(leased | live)).split() == [*(leased | live)], "all programs run")
+    leaders = {"leader", "sigint"}
+    for name in leaders:
+        other.run(f"systemd-run quorum exec --leader deaf-{name} --lease-duration 15s -- "
+                  f"flock --nonblock /shared/{name} touch /root/{name}-was-alone")
+    node.machine("cut")
+    # The other side may act as soon as it has its ring.
+    other.until("corosync-quorumtool | grep '^Nodes: *2$'")
+    assert other.run(running(leased.keys() - leaders)) == ""
+    for name in leaders:
+        other.until(f"test -e /root/{name}-was-alone")
+    until(lambda: not other.run(running(live)), "the programs without a lease have ended")
+
+
 def test_notify_unit_restarts_a_program_that_fails_and_not_one_that_is_done(cluster):
     [node] = cluster.boot(1)
     program = Program(cluster, "quorum-notify@web", ready="echo $$ >/run/web.pid; systemd-notify --ready").enable()
@@ -74,8 +124,11 @@ def test_node_boots_without_quorum_and_its_units_wait(cluster):
 
 def test_cron_job_runs_on_the_leader_alone(cluster):
     cluster.boot()
-    cluster.everywhere(manual.block("docs/exec.md", "quorum-leader@cron-leader"))
+    before, after = manual.block("docs/exec.md", "@cron-leader").split("systemctl edit quorum-leader@cron-leader")
     for node in cluster.nodes:
+        node.run(before)
+        node.edit("quorum-leader@cron-leader", manual.block("docs/exec.md", "LEADER_OPTIONS="))
+        node.run(after)
         node.write("/usr/local/bin/backup.sh", "#!/bin/sh\nhostname >>/shared/backup.log\n", 755)
         node.write("/etc/cron.d/backup", manual.block("docs/exec.md", "0 3 * * *").replace("0 3", "* *"))
     cluster.nodes[0].until("test -s /shared/backup.log")

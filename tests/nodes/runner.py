@@ -8,6 +8,8 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 
 import builds
+import container_cases
+import images
 import maintenance_cases
 import package_cases
 import recipe_cases
@@ -16,7 +18,7 @@ from cluster import REPOSITORY, Cluster, interrupted, run
 LOGS = REPOSITORY / "artifacts/nodes" / os.environ["RELEASE"]
 
 
-def passes(number, name, case):
+def passes(number, name, case, *words):
     if interrupted.is_set():
         return False
     began = time.monotonic()
@@ -24,7 +26,7 @@ def passes(number, name, case):
     shutil.rmtree(LOGS / name, ignore_errors=True)
     failure = ""
     try:
-        case(cluster)
+        case(cluster, *words)
         for node in cluster.nodes:
             assert "ordering cycle" not in node.run("journalctl _PID=1"), f"{node} has an ordering cycle"
     except Exception:
@@ -38,9 +40,18 @@ def passes(number, name, case):
     return not failure
 
 
+def cases_of(module):
+    for name, case in vars(module).items():
+        if name.startswith("test_"):
+            for words in getattr(case, "variants", [()]):
+                yield "-".join([name.removeprefix("test_"), *words]), (case, *words)
+
+
 def main(words):
-    cases = {name.removeprefix("test_"): case for module in (maintenance_cases, package_cases, recipe_cases)
-             for name, case in vars(module).items() if name.startswith("test_")}
+    # Only Debian 13 has the engines.
+    modules = [container_cases] if os.environ["RELEASE"] == "trixie" else []
+    cases = dict(case for module in (*modules, maintenance_cases, package_cases, recipe_cases)
+                 for case in cases_of(module))
     wanted = [word for word in words if not word.startswith("!")] or [""]
     unwanted = [word[1:] for word in words if word.startswith("!")]
     for word in wanted + unwanted:
@@ -55,10 +66,12 @@ def main(words):
     run("tests/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
     # Before any cluster runs, because a compiler keeps all processors busy.
     builds.make_packages()
-    if any("dotnet" in name for name in names):
+    if any(name.startswith("dotnet") for name in names):
         builds.make_dotnet_programs()
+    if any(name.startswith("container") and "dotnet" in name for name in names):
+        images.make_dotnet_images()
     with ThreadPoolExecutor(4) as pool:
-        results = list(pool.map(passes, range(len(names)), names, map(cases.get, names)))
+        results = list(pool.map(lambda name: passes(names.index(name), name, *cases[name]), names))
     print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
     return 0 if all(results) else 1
 

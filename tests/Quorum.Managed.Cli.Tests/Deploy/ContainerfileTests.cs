@@ -24,21 +24,13 @@ public sealed partial class ContainerfileTests
         DeployFiles.Parse(lines[1]);
     }
 
-    // Exit code 2 is reserved by Docker. An image without a shell cannot turn it into 1.
-    [TestCase(Deployed, false)]
-    [TestCase("samples/Container/Containerfile", true)]
-    [TestCase("samples/Container/Dockerfile", true)]
-    [TestCase("docs/containers.md", true)]
-    public void Health_check_reports_a_loss_at_once_and_ends_before_its_limit(string file, bool hasShell)
+    [Test]
+    public void Health_check_reports_a_loss_at_once_and_ends_before_its_limit()
     {
-        Match check = HealthCheck().Match(Read(file));
+        Match check = HealthCheck().Match(Read(Deployed));
         Assert.That(check.Success, "one line with --timeout and --retries");
         Assert.That(check.Groups["retries"].Value, Is.EqualTo("1"));
-        string command = check.Groups["command"].Value;
-        string[] words = hasShell
-            ? command.Split(" || ")[0].Split(' ')
-            : JsonSerializer.Deserialize<string[]>(command)!;
-        Assert.That(command.EndsWith(" || exit 1", StringComparison.Ordinal), Is.EqualTo(hasShell));
+        string[] words = JsonSerializer.Deserialize<string[]>(check.Groups["command"].Value)!;
         Assert.That(words[0], Does.EndWith("/quorum"));
         ParseResult result = DeployFiles.Parse(words[1..]);
         Assert.That(result.CommandResult.Command.Name, Is.EqualTo("check"));
@@ -47,10 +39,9 @@ public sealed partial class ContainerfileTests
             Is.LessThan(int.Parse(check.Groups["limit"].Value, CultureInfo.InvariantCulture)));
     }
 
-    // Kubernetes waits 30 s for the end of a container, and more where the user says so.
-    [TestCase("samples/Container/entrypoint.sh")]
+    [TestCase("samples/Container/Dockerfile")]
     [TestCase("docs/containers.md")]
-    public void Service_in_a_container_has_the_time_that_the_engine_gives_it(string file)
+    public void Service_in_a_container_has_over_a_minute_for_a_planned_stop(string file)
     {
         Match exec = StopGrace().Match(Read(file));
         Assert.That(exec.Success, "a line with exec and --stop-grace");
@@ -62,7 +53,7 @@ public sealed partial class ContainerfileTests
     [GeneratedRegex(@"(?<=^(?:ENTRYPOINT|CMD) )\[.*\]", RegexOptions.Multiline)]
     private static partial Regex WordList();
 
-    [GeneratedRegex(@"\bexec\b.*--stop-grace[ "",]+(?<time>\w+)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\bexec\b.*--stop-grace=(?<time>\w+)", RegexOptions.ExplicitCapture)]
     private static partial Regex StopGrace();
 
     [GeneratedRegex(

@@ -12,12 +12,6 @@ internal static class HostPages
         builder.Services.AddQuorumMonitor(builder.Configuration.GetSection("Quorum"));
     }
 
-    public static void KeepTheLeaderWorking(HostApplicationBuilder builder)
-    {
-        builder.Services.AddLeaderElection(
-            "billing", static settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
-    }
-
     public static void AddToTheWebHost(IHostApplicationBuilder builder)
     {
         builder.Services.AddQuorumMonitor(builder.Configuration.GetSection("Quorum"));

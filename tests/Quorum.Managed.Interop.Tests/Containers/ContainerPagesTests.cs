@@ -10,17 +10,6 @@ namespace Quorum.Managed.Interop.Tests;
 [NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]
 public sealed class ContainerPagesTests : CorosyncFixture
 {
-    // An image of this machine's shell, under the name of the sample's base image.
-    private const string Base =
-        """
-        mkdir base
-        for file in /bin/sh /bin/sleep; do
-            cp --parents -L $file $(ldd $file | grep -o '/[^ ]*') base
-        done
-        tar -C base -c . | podman import - docker.io/library/debian:stable-slim >/dev/null
-
-        """;
-
     [Test]
     public async Task Guide_builds_an_image_that_reports_the_status()
     {
@@ -31,27 +20,6 @@ public sealed class ContainerPagesTests : CorosyncFixture
         CommandResult result = await process.WaitAsync(Patience);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         Assert.That(result.Output, Does.Match(@"quorate\s+yes"));
-    }
-
-    [Test]
-    [Category(Lane.Rare)]
-    public async Task Sample_runs_its_service_with_quorum_and_stops_it_without()
-    {
-        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 3 });
-        await using Podman podman = await Podman.CreateAsync(cluster.Node(1));
-        string folder = await PrepareAsync(
-            podman,
-            "samples/Container/Containerfile", "samples/Container/entrypoint.sh", "samples/Container/service.sh");
-        await using NodeProcess process =
-            podman.StartScript(Base + Commands("samples/Container/README.md"), folder);
-        await process.ReadUntilAsync(
-            static line => line.StartsWith("service: running", StringComparison.Ordinal), Patience);
-        await cluster.PartitionAsync("1", "2 3");
-        await process.ReadUntilAsync(
-            static line => line.StartsWith("service: stopping", StringComparison.Ordinal), Patience);
-        await cluster.HealAsync();
-        await process.ReadUntilAsync(
-            static line => line.StartsWith("service: running", StringComparison.Ordinal), Patience);
     }
 
     private static async Task<string> PrepareAsync(Podman podman, params string[] files)

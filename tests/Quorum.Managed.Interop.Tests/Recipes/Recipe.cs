@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
+using System.Text.Json;
 using Quorum.Managed.Gateway.Tests;
 using Quorum.Managed.TestSupport;
 
@@ -57,11 +58,11 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
             return path;
         }
 
-        string[] container =
-        [
-            "env", $"QUORUM={QuorumCli.Program}", $"SERVICE={Write("container")}",
-            "sh", Path.Combine(Repository.Root, "samples/Container/entrypoint.sh"),
-        ];
+        string[] entrypoint = JsonSerializer.Deserialize<string[]>(
+            Line("samples/Container/Dockerfile", "ENTRYPOINT ")["ENTRYPOINT ".Length..])!;
+
+        // samples/Leader has the same name for its election.
+        string container = string.Join(' ', entrypoint[1..]).Replace("billing", "container", StringComparison.Ordinal);
 
         // systemd would make the folders.
         string[] gateway =
@@ -73,7 +74,7 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
         return
         [
             Exec("exec", Need.Quorum, Line("README.md", "quorum exec ").Split('#')[0]),
-            new("Container", Need.Quorum, container) { WorkingLine = "^pid " },
+            Exec("Container", Need.Lead, $"quorum {container} /usr/local/bin/service"),
             Exec("quorum-exec@", Need.Lease, UnitLine("quorum-exec@")),
             Exec("quorum-notify@", Need.Lease, UnitLine("quorum-notify@")),
             Exec("quorum-leader@", Need.Lead, UnitLine("quorum-leader@")),

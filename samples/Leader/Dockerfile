@@ -1,0 +1,15 @@
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+WORKDIR /source
+# Without the next two lines, the restore asks the public feed for Quorum.Managed.
+COPY nuget.config .
+COPY quorum-packages quorum-packages
+COPY *.csproj .
+RUN dotnet restore
+COPY . .
+RUN dotnet publish --no-restore -o /app
+
+FROM mcr.microsoft.com/dotnet/runtime:10.0
+WORKDIR /app
+COPY --from=build /app .
+USER $APP_UID
+ENTRYPOINT ["dotnet", "Leader.dll"]
