@@ -78,7 +78,7 @@ if [[ " $* " == *" Quorum.Managed.Native "* ]]; then
     cc -E - <<<'#include <corosync/quorum.h>' &>/dev/null ||
         fail "libquorum.so.5 cannot be tested without cc and corosync's header. Debian: apt-get install gcc libquorum-dev"
 fi
-export CI=true QuorumVersion=$version QuorumRepositoryUrl=$url SOURCE_DATE_EPOCH
+export CI=true QUORUM_CHECKS=1 QuorumVersion=$version QuorumRepositoryUrl=$url SOURCE_DATE_EPOCH
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 [[ -n $url ]] || export EmbedAllSources=true
 
@@ -112,7 +112,7 @@ check_records() { # PROJECT..
     done
     for record in src/*/packages.lock.json; do
         diff <(git show "HEAD:$record" | sed "$sdk") <(sed "$sdk" "$record") >&2 ||
-            fail "$record does not have the packages that would be used: run dotnet restore, and commit the file"
+            fail "$record does not have the packages that would be used: run QUORUM_CHECKS=1 dotnet restore, and commit it"
     done
 }
 

@@ -49,15 +49,19 @@ prepare() { # SUITE LANE..
     local settings=("${thrifty[@]}" DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x8000000)
     case $1 in
     quick) solution=tests/Quick.slnf packages=quick ;;
-    ci) packages=ci analyzers=true ;; # They take more than half of the compiler's time.
-    nodes) solution=none made[none]=yes ;; # Its script builds what it needs.
+    ci) packages=ci; [[ ${QUORUM_CHECKS-} != 1 ]] || analyzers=true ;; # They double the compiler's time.
+    nodes | containers) solution=none made[none]=yes ;; # Their scripts build what they need.
     esac
     echo "tests: building for the suite $1"
     # .ci/run sets QUORUM_RESTORED.
     [[ ${made[$solution]-} ]] || limited "${settings[@]}" dotnet build $solution -c Release -v quiet -nologo \
         -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} >"$results/build.log" 2>&1 &
     build=$!
-    tests/install-packages.sh $packages
+    if ! tests/install-packages.sh $packages && [[ ${QUORUM_CHECKS-} == 1 ]]; then
+        echo "FAILED: the packages for the suite $1 could not be installed."
+        wait_for_jobs
+        return 1
+    fi
     for binary in $(for lane in "${@:2}"; do echo "${with[$lane]}"; done); do
         [[ ! ${made[$binary]-} ]] || continue
         case $binary in

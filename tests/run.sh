@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. As root it first installs the Debian packages that they need, with their services disabled.
 #
-#   tests/run.sh                   the suite quick, or the suite ci if CI=true
+#   tests/run.sh                   the suite quick
 #   tests/run.sh SUITE|LANE..      for example: tests/run.sh builds ci/leases
-#   tests/run.sh --all             the suites that a release must pass, one after the other
+#   tests/run.sh --all             the suites that a release must pass, one after the other, with QUORUM_CHECKS=1
 #   tests/run.sh --long ..         makes the random campaigns longer, which takes hours
 #
+# With QUORUM_CHECKS=1, a warning of the build, a failed installation or a missing program fails the run.
 # artifacts/tests keeps LANE.log and LANE.result of each lane, even if the run is interrupted.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -16,7 +17,7 @@ names=()
 for argument; do
     case $argument in
     -h | --help) { sed -n '2,/^set /s/^#/#/p' tests/run.sh; echo; cat tests/lanes.txt; } | sed -E 's/^# ?//'; exit ;;
-    --all) names+=(ci builds mutants faults clusters versions nodes former) ;;
+    --all) names+=(ci builds mutants faults clusters versions nodes containers former); export QUORUM_CHECKS=1 ;;
     --long) export QUORUM_LONG=46 ;;
     *)
         [[ $argument && ${at_once[$argument]-}${project[$argument]-} ]] ||
@@ -25,9 +26,7 @@ for argument; do
         ;;
     esac
 done
-if ((${#names[@]} == 0)); then
-    if [[ ${CI-} == true ]]; then names=(ci); else names=(quick); fi
-fi
+((${#names[@]})) || names=(quick)
 
 chosen=()
 for lane in "${lanes[@]}"; do

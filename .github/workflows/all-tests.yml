@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [ci, builds, mutants, faults, clusters, versions, nodes, former, sid]
+        suite: [ci, builds, mutants, faults, clusters, versions, nodes, containers, former, sid]
     continue-on-error: ${{ matrix.suite == 'sid' }} # Debian sid changes every day.
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -24,9 +24,11 @@ jobs:
           global-json-file: global.json
       - run: sudo --preserve-env=GITHUB_ACTIONS .github/prepare-runner.sh
       # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
-      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash tests/run.sh ${{ matrix.suite }}
+      - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" QUORUM_CHECKS=1 bash tests/run.sh ${{ matrix.suite }}
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v6
         with:
           name: tests-${{ matrix.suite }}
-          path: artifacts/tests
+          path: |
+            artifacts/tests
+            artifacts/nodes

@@ -16,4 +16,4 @@ jobs:
         with:
           global-json-file: global.json
       # Each run has seeds of its own. The log of a failure has the command that replays it.
-      - run: tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000
+      - run: QUORUM_CHECKS=1 tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000

@@ -5,7 +5,7 @@ public static class Requirement
 {
     /// <summary>
     /// Does nothing when nothing is missing. Otherwise calls <paramref name="ignore"/> with the reason, or
-    /// <paramref name="fail"/> where the environment variable CI is set: a test that cannot run there is a failure.
+    /// <paramref name="fail"/> if QUORUM_CHECKS is 1: in our checks, a test that cannot run is a failure.
     /// </summary>
     public static void Check(string? missing, Action<string> ignore, Action<string> fail)
     {
@@ -13,8 +13,8 @@ public static class Requirement
         ArgumentNullException.ThrowIfNull(fail);
         if (missing is not null)
         {
-            bool ci = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("CI"));
-            (ci ? fail : ignore)(missing);
+            bool isRequired = Environment.GetEnvironmentVariable("QUORUM_CHECKS") == "1";
+            (isRequired ? fail : ignore)(missing);
         }
     }
 }
