@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian or Ubuntu packages that the tests need and this machine lacks. It does nothing for a user who is
-# not root, or without apt-get. A test whose package is missing is skipped with the reason, and fails on CI.
+# not root, or without apt-get. A test whose package is missing is skipped with the reason, or fails with
+# QUORUM_CHECKS=1. If apt refuses a package, the others are installed, and the exit code is 1.
 #
 #   tests/install-packages.sh quick|ci|all      for the suite quick, for .ci/run, or for all suites
 #
@@ -46,7 +47,8 @@ if [[ $1 != quick ]]; then
     need ocf-tester resource-agents
     need xmllint libxml2-utils
     need ha_cluster_exporter prometheus-hacluster-exporter
-    need mariadbd mariadb-server-core mariadb-client-core
+    # MariaDB's packages conflict with MySQL's, and its tests are optional.
+    command -v mysql mysqld >/dev/null || need mariadbd mariadb-server-core mariadb-client-core
     need mmdebstrap mmdebstrap
     need /usr/share/keyrings/debian-archive-keyring.gpg debian-archive-keyring # Ubuntu lacks Debian's keys.
     need shellcheck shellcheck
@@ -76,7 +78,7 @@ apt() { # ARGUMENT OF apt-get..
     done
 }
 
-# Ubuntu has split resource-agents, and apt installs nothing if it does not know one of the names.
+# Ubuntu has split resource-agents.
 use_names_of_this_system() {
     local index
     for index in "${!packages[@]}"; do
@@ -104,10 +106,21 @@ echo "tests: installing ${packages[*]}" >&2
 export DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 NEEDRESTART_SUSPEND=1
 apt update || fail
 use_names_of_this_system
-install=(install -y --no-install-recommends --no-upgrade --no-remove "${packages[@]}")
+install=(install -y --no-install-recommends --no-upgrade --no-remove)
+refused=()
+# apt installs nothing if one package is unknown, or conflicts with one that is installed.
+if apt-get --simulate "${install[@]}" "${packages[@]}" &>/dev/null; then
+    install+=("${packages[@]}")
+else
+    for package in "${packages[@]}"; do
+        if apt --simulate "${install[@]}" "$package"; then install+=("$package"); else refused+=("$package"); fi
+    done
+fi
 # The line of an upgrade has the old version before the parenthesis.
 mapfile -t new < <(LC_ALL=C apt-get --simulate "${install[@]}" | sed -nE 's/^Inst (\S+) \(.*/\1/p')
 ! command -v systemctl >/dev/null || trap 'disable_units_of "${new[@]}"' EXIT
 # After a signal, the units are disabled only when apt has ended.
 trap fail INT TERM HUP
 apt "${install[@]}" || fail
+packages=("${refused[@]}")
+((${#refused[@]} == 0)) || fail
