@@ -9,6 +9,19 @@ set -euo pipefail
 [[ $# == 1 && -d $1 ]] || { echo "usage: $0 FOLDER    (the folder of your project or solution)" >&2; exit 64; }
 folder=$(realpath -- "$1")
 cd "$(dirname "$0")/.."
-dotnet run --project deploy/AddFeed --artifacts-path "$PWD/artifacts/add-feed" -p:RunAnalyzers=false -- "$folder"
+status=0
+dotnet run --project deploy/AddFeed --artifacts-path "$PWD/artifacts/add-feed" -- "$folder" || status=$?
+case $status in
+0) next=Commit ;;
+3) next='A restore can still miss them: see the warnings above. Then commit' ;;
+*) exit $status ;;
+esac
 deploy/pack.sh "$folder/quorum-packages" libraries
-echo "The packages are in $folder/quorum-packages. Commit that folder and the NuGet configuration."
+# The spellings that NuGet reads, in its order.
+for config in nuget.config NuGet.config NuGet.Config; do [[ ! -f $folder/$config ]] || break; done
+cat <<END
+The packages are in $folder/quorum-packages. $next that folder and $config.
+A Dockerfile needs these lines before "dotnet restore", or NuGet asks other feeds for our packages:
+    COPY $config .
+    COPY quorum-packages quorum-packages
+END

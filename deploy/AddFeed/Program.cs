@@ -1,5 +1,7 @@
 // Adds the feed FOLDER/quorum-packages to FOLDER/nuget.config, and maps our package names to that feed alone. Once any
 // feed has a mapping, NuGet ignores the feeds that have none. So the first mapping must also name all other feeds.
+// The exit code is 1 if the feed was not added, and 3 if it was added with warnings.
+using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using AddFeed;
@@ -8,6 +10,7 @@ using NuGet.Configuration;
 const string Feed = "quorum-packages";
 string folder = Path.GetFullPath(args[0]);
 string packages = Path.Combine(folder, Feed);
+Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 try
 {
     ProjectFeeds feeds = new(folder);
@@ -33,9 +36,17 @@ try
     File.WriteAllText(
         Path.Combine(packages, ".gitignore"), "# Other clones need these packages to restore.\n!*.nupkg\n");
     file.Save();
-    Console.WriteLine($"{file.Location} takes Quorum.Managed only from {Feed}.");
+    string[] warnings = [.. Warnings.Find(file.Location, Feed)];
+    Console.WriteLine(warnings is []
+        ? $"{file.Location} takes Quorum.Managed only from {Feed}."
+        : $"{file.Location} has the feed {Feed}.");
     Console.WriteLine("If you add a feed later, or another machine has more, add them to its packageSourceMapping.");
-    return 0;
+    foreach (string warning in warnings)
+    {
+        Console.Error.WriteLine($"add-feed: warning: {warning}");
+    }
+
+    return warnings is [] ? 0 : 3;
 }
 catch (Exception e)
     when (e is NuGetConfigurationException or XmlException or IOException or UnauthorizedAccessException)

@@ -17,6 +17,16 @@ internal sealed partial class ProjectFeeds(string folder)
     public string? NameOf(string location) => SourcesOf(_settings)
         .FirstOrDefault(source => Path.TrimEndingDirectorySeparator(source.Source) == location)?.Name;
 
+    // The feeds that the mapping names for a package. There are none without a mapping.
+    public IEnumerable<string> LocationsOf(string package)
+    {
+        IReadOnlyList<string> names =
+            PackageSourceMapping.GetPackageSourceMapping(_settings).GetConfiguredPackageSources(package);
+        return SourcesOf(_settings)
+            .Where(source => source.IsEnabled && names.Contains(source.Name, StringComparer.OrdinalIgnoreCase))
+            .Select(static source => Path.TrimEndingDirectorySeparator(source.Source));
+    }
+
     // The mapping that changes nothing. It has nuget.org even if this user has not, because other machines do.
     public IEnumerable<(string Feed, IEnumerable<string> Patterns)> PatternsInUse()
     {
@@ -46,6 +56,26 @@ internal sealed partial class ProjectFeeds(string folder)
         }
     }
 
+    // Up to the root of the repository.
+    public IEnumerable<string> FolderAndParents()
+    {
+        for (string? each = folder; each is not null; each = Path.GetDirectoryName(each))
+        {
+            yield return each;
+            if (Directory.Exists(Path.Combine(each, ".git")))
+            {
+                break;
+            }
+        }
+    }
+
+    public FileSystemEnumerable<string> FilesBelow() =>
+        new(folder, static (ref entry) => entry.ToFullPath(), new() { RecurseSubdirectories = true })
+        {
+            ShouldRecursePredicate = static (ref entry) => entry.FileName is not ("bin" or "obj" or "node_modules")
+                && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
+        };
+
     private static bool IsProjectFile(string path) =>
         Path.GetExtension(path) is ".csproj" or ".fsproj" or ".vbproj" or ".props" or ".targets";
 
@@ -60,24 +90,4 @@ internal sealed partial class ProjectFeeds(string folder)
 
     [GeneratedRegex(@"(?<=<)Restore(AdditionalProject)?Sources\b")]
     private static partial Regex FeedProperty();
-
-    // Up to the root of the repository.
-    private IEnumerable<string> FolderAndParents()
-    {
-        for (string? each = folder; each is not null; each = Path.GetDirectoryName(each))
-        {
-            yield return each;
-            if (Directory.Exists(Path.Combine(each, ".git")))
-            {
-                break;
-            }
-        }
-    }
-
-    private FileSystemEnumerable<string> FilesBelow() =>
-        new(folder, static (ref entry) => entry.ToFullPath(), new() { RecurseSubdirectories = true })
-        {
-            ShouldRecursePredicate = static (ref entry) => entry.FileName is not ("bin" or "obj" or "node_modules")
-                && !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
-        };
 }

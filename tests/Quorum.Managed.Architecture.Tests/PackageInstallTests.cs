@@ -66,7 +66,8 @@ public sealed class PackageInstallTests
         File.Delete($"{_root}/repository/service/service.csproj");
         Configure(Own, Cleared);
         string recipe = string.Join('\n', Recipe).Replace("~/", $"'{_root}'/repository/", StringComparison.Ordinal);
-        await RunAsync($"unset DOTNET_CLI_HOME; cd '{Repository.Root}'\n{recipe}");
+        string output = await RunAsync($"unset DOTNET_CLI_HOME; cd '{Repository.Root}'\n{recipe}");
+        Assert.That(output, Does.Contain("COPY nuget.config .\n"));
         Write("repository/Directory.Build.targets", $"<Project><ItemGroup>{References}</ItemGroup></Project>");
         await AssertCloneRestoresAsync();
     }
@@ -165,6 +166,36 @@ public sealed class PackageInstallTests
         Assert.That(output, Does.Contain(file).And.Contain(remedy).And.EndWith("exit 1\n"));
         Assert.That(Read(file), Is.EqualTo(text));
         Assert.That(Directory.GetFileSystemEntries($"{_root}/repository/service"), Is.EquivalentTo(files));
+    }
+
+    [TestCase("repository/service/app/nuget.config", "app")]
+    [TestCase("repository/all.slnx", "..")]
+    public async Task File_whose_projects_lack_the_feed_is_named_until_they_have_it(string file, string folder)
+    {
+        Configure(file, Cleared);
+        string output = await RunAsync($"git init -q ..; {AddFeed} 2>&1 || echo exit $?");
+        Assert.That(output, Does.Contain(file).And.Not.Contain("only from").And.EndWith("exit 3\n"));
+        await RunAsync($"cd {folder}; {AddFeed}");
+        Assert.That(await RunAsync(AddFeed), Does.Contain("only from"));
+    }
+
+    [TestCase("nuget.config")]
+    [TestCase("quorum-packages")]
+    public async Task File_that_git_ignores_is_named(string name)
+    {
+        Write("repository/.gitignore", $"*.nupkg\n{name}\n");
+        string output = await RunAsync($"git init -q ..; {AddFeed} 2>&1 || echo exit $?");
+        Assert.That(output.Split('\n'), Has.One.Contains("git ignores"));
+        Assert.That(output, Does.Contain($"git ignores {_root}/repository/service/{name},").And.EndWith("exit 3\n"));
+    }
+
+    [Test]
+    public async Task File_in_a_Windows_code_page_keeps_its_text()
+    {
+        const string Text = """<?xml version="1.0" encoding="windows-1252"?><!-- Zoë --><configuration />""";
+        await File.WriteAllTextAsync($"{_root}/{Own}", Text, Encoding.Latin1);
+        await RunAsync(AddFeed);
+        Assert.That(Read(Own), Does.Contain("encoding=\"utf-8\"").And.Contain("Zoë").And.Contain("quorum-packages"));
     }
 
     [TestCase("Cli")]
