@@ -112,7 +112,8 @@ check_records() { # PROJECT..
     done
     for record in src/*/packages.lock.json; do
         diff <(git show "HEAD:$record" | sed "$sdk") <(sed "$sdk" "$record") >&2 ||
-            fail "$record does not have the packages that would be used: run QUORUM_CHECKS=1 dotnet restore, and commit it"
+            fail "$record does not have the packages that would be used:" \
+                "run QUORUM_CHECKS=1 dotnet restore, and commit the file"
     done
 }
 

@@ -32,3 +32,4 @@ jobs:
           path: |
             artifacts/tests
             artifacts/nodes
+            !artifacts/nodes/build

@@ -56,6 +56,16 @@ internal sealed class PublicFeed : IAsyncDisposable
             """),
         "/files/public.lib/index.json" => Results.Text("""{ "versions": ["1.0.0"] }"""),
         "/files/public.lib/1.0.0/public.lib.1.0.0.nupkg" => Results.Bytes(Package("Public.Lib")),
+
+        // A source of advisories, with one for a package that each of our libraries is built with.
+        "/audit.json" => Results.Text(
+            $$"""
+            { "version": "3.0.0", "resources": [{ "@id": "{{Address}}/lists", "@type": "VulnerabilityInfo/6.7.0" }] }
+            """),
+        "/lists" => Results.Text(
+            $$"""[{ "@name": "base", "@id": "{{Address}}/advisories", "@updated": "2026-01-01T00:00:00Z" }]"""),
+        "/advisories" => Results.Text(
+            """{ "meziantou.analyzer": [{ "url": "https://example.org/", "severity": 0, "versions": "1.0.0" }] }"""),
         _ => Results.NotFound(),
     };
 }
