@@ -57,7 +57,8 @@ def make_dotnet_images():
         node.run(DOTNET_BASES)
         for name, source in sources.items():
             (project / "Program.cs").write_text(source)
-            node.run(f"cd /shared/project; {manual.span(PAGE, 'docker build')}")
+            # Docker has no bridge here.
+            node.run(f"cd /shared/project; {manual.span(PAGE, 'docker build')} --network=none")
             node.run(f"docker save -o /shared/{name}.tar localhost/billing")
             shutil.move(cluster.shared / f"{name}.tar", BUILT)
     finally:
