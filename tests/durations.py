@@ -1,16 +1,15 @@
 #!/usr/bin/env python3
 """Plays faults on a real cluster while "quorum exec --restart --leader" runs a job, and prints a table: how often the
 job was stopped, and how long after the fault it ran again. Exits with 1 if two jobs ran at once, or if a fencing token
-did not grow. Needs root, corosync and nftables.
+did not grow. Needs root, corosync and nftables. LeaderFaultTests has the faults of the leader itself.
 
-    tests/durations.py others 30 "QUORUM --lease-duration 15s"
-    tests/durations.py leader 20 "QUORUM --lease-duration 25s" "QUORUM --lease-duration 10s" FORMER --nodes 5
+    tests/durations.py others 30 15s artifacts/static/quorum
+    tests/durations.py loss 10 30s artifacts/static/quorum --nodes 5
 
-The nodes take the given commands in turn. The variables of tests/cluster apply, with corosync's timing as the default.
+The variables of tests/cluster apply, with corosync's timing as the default.
 """
 import argparse
 import os
-import shlex
 import signal
 import statistics
 import struct
@@ -21,6 +20,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
+
+import harness
 
 # It uses its whole grace. Each run has a file with its start, its last write and the time of SIGTERM.
 JOB = """
@@ -46,37 +47,28 @@ class Run(NamedTuple):
 class Cluster:
     """The nodes, and a candidate on each."""
 
-    def __init__(self, folder: Path, size: int, commands: list[str]) -> None:
-        self.folder, self.nodes, self.commands = folder, range(1, size + 1), commands
-        self.script = str(Path(__file__).with_name("cluster"))
-        self.environment = {"CLUSTER_TOKEN": "default", **os.environ, "CLUSTER_DIR": str(folder / "cluster")}
+    def __init__(self, folder: Path, size: int, quorum: Path, duration: str) -> None:
+        self.folder, self.nodes, self.quorum, self.duration = folder, range(1, size + 1), quorum, duration
         self.candidates: dict[int, subprocess.Popen[bytes]] = {}
-
-    def do(self, *words: object) -> None:
-        subprocess.run([self.script, *map(str, words)], env=self.environment, check=True, stdout=subprocess.DEVNULL)
 
     def others(self, node: int) -> str:
         return " ".join(str(other) for other in self.nodes if other != node)
 
     def start(self, node: int) -> None:
-        quorum, *options = shlex.split(self.commands[(node - 1) % len(self.commands)])
         with open(self.folder / f"log.{node}", "ab") as log:
             self.candidates[node] = subprocess.Popen(
-                [self.script, "exec", str(node), quorum, "exec", "--restart", "--leader", "durations", *options, "--",
+                [harness.ROOT / "tests/cluster", "exec", str(node), self.quorum, "exec", "--restart",
+                 "--leader", "durations", "--lease-duration", self.duration, "--",
                  sys.executable, "-IS", "-c", JOB, str(self.folder / f"run.{node}")],
-                env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-
-    def restart(self, node: int) -> None:
-        self.candidates[node].wait(60)
-        self.start(node)
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
 
     def drop(self, nodes: list[int], percent: int, seconds: float) -> None:
         rule = f"type filter hook input priority 0; iifname eth0 numgen random mod 100 <= {percent - 1} drop"
         for node in nodes:
-            self.do("exec", node, "nft", f"table ip loss {{ chain in {{ {rule}; }}; }}")
+            harness.cluster("exec", node, "nft", f"table ip loss {{ chain in {{ {rule}; }}; }}")
         time.sleep(seconds)
         for node in nodes:
-            self.do("exec", node, "nft", "delete table ip loss")
+            harness.cluster("exec", node, "nft", "delete table ip loss")
 
     def runs(self) -> list[Run]:
         runs = []
@@ -85,11 +77,11 @@ class Cluster:
                 runs.append(Run(*struct.unpack("ddd", data), *map(int, path.name.split(".")[1:3])))
         return sorted(runs)
 
-    def wait_for_leader(self, since: float = 0) -> Run:
+    def wait_for_leader(self) -> Run:
         end = time.monotonic() + 900
         while (now := time.monotonic()) < end:
             for run in self.runs():
-                if since < run.start < now - 3 and now - run.last < 0.5 and not run.stopped:
+                if run.start < now - 3 and now - run.last < 0.5 and not run.stopped:
                     return run
             time.sleep(0.2)
         raise TimeoutError("nobody leads")
@@ -98,7 +90,6 @@ class Cluster:
         for candidate in self.candidates.values():
             candidate.kill()
             candidate.wait()
-        self.do("down")
 
 
 Step = Callable[[int], object]
@@ -107,16 +98,13 @@ Step = Callable[[int], object]
 def faults(cluster: Cluster, kind: str) -> dict[str, tuple[Step, Step]]:
     """Each fault and its repair. Both get the node that is struck."""
     def do(*commands: str) -> Step:
-        return lambda node: [cluster.do(command, node) for command in commands]
+        return lambda node: [harness.cluster(command, node) for command in commands]
 
     def exclude(command: str) -> Step:
-        return lambda node: (cluster.do(command, node), cluster.do("wait", cluster.others(node)))
-
-    def send(number: int) -> Step:
-        return lambda node: cluster.candidates[node].send_signal(number)
+        return lambda node: (harness.cluster(command, node), harness.cluster("wait", cluster.others(node)))
 
     def heal(_: int) -> None:
-        cluster.do("heal")
+        harness.cluster("heal")
 
     return {
         "others": {
@@ -130,15 +118,6 @@ def faults(cluster: Cluster, kind: str) -> dict[str, tuple[Step, Step]]:
             "all nodes lose 2 % of packets for a minute": (lambda _: cluster.drop([*cluster.nodes], 2, 60), do()),
             "all nodes lose 5 % of packets for a minute": (lambda _: cluster.drop([*cluster.nodes], 5, 60), do()),
         },
-        "leader": {
-            "the leader gets SIGTERM": (send(signal.SIGTERM), cluster.restart),
-            "the leader gets SIGKILL": (send(signal.SIGKILL), cluster.restart),
-            "the leader hangs": (send(signal.SIGSTOP), send(signal.SIGCONT)),
-            "the leader's node dies": (do("kill"), do("start")),
-            "the leader's node is cut off": (do("partition"), heal),
-            "the leader's corosync hangs": (do("pause"), do("continue")),
-            "what the leader's node sends is lost": (lambda node: cluster.do("drop", node, cluster.others(node)), heal),
-        },
     }[kind]
 
 
@@ -149,15 +128,12 @@ def play(cluster: Cluster, kind: str, count: int) -> None:
         name, (strike, repair) = kinds[index % len(kinds)]
         leader = cluster.wait_for_leader().node
         others = [node for node in cluster.nodes if node != leader]
-        node = leader if kind == "leader" else others[index % len(others)]
+        node = others[index % len(others)]
         began = time.monotonic()
         strike(node)
-        if kind == "leader":
-            cluster.wait_for_leader(since=began)
-        else:
-            time.sleep(3 + index % 4 * 3)
+        time.sleep(3 + index % 4 * 3)
         repair(node)
-        cluster.do("wait", cluster.others(0), "yes")
+        harness.cluster("wait", cluster.others(0), "yes")
         # The candidate of a node that has returned connects again.
         time.sleep(9)
         cluster.wait_for_leader()
@@ -173,16 +149,18 @@ def play(cluster: Cluster, kind: str, count: int) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("kind", choices=["others", "loss", "leader"], help="what the faults strike")
+    parser.add_argument("kind", choices=["others", "loss"], help="what the faults strike")
     parser.add_argument("count", type=int, help="the number of faults")
-    parser.add_argument("commands", nargs="+", help="the path of a quorum command, and options for its exec")
+    parser.add_argument("duration", help="the value of --lease-duration")
+    parser.add_argument("quorum", type=Path, help="the path of the quorum command")
     parser.add_argument("--nodes", type=int, default=3)
     arguments = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))
-    with tempfile.TemporaryDirectory(prefix="quorum-durations-") as folder:
-        cluster = Cluster(Path(folder), arguments.nodes, arguments.commands)
+    settings = {name: value for name, value in os.environ.items() if name.startswith("CLUSTER_")}
+    with (tempfile.TemporaryDirectory(prefix="quorum-durations-") as folder,
+          harness.private_cluster(Path(folder, "cluster"), arguments.nodes, **settings)):
+        cluster = Cluster(Path(folder), arguments.nodes, arguments.quorum.resolve(strict=True), arguments.duration)
         try:
-            cluster.do("up", arguments.nodes)
             for node in cluster.nodes:
                 cluster.start(node)
             play(cluster, arguments.kind, arguments.count)

@@ -1,4 +1,4 @@
-// The ordinary programs that run.py measures. They are compiled once, for the former release.
+// The ordinary programs that run.py measures. They are compiled once, for the previous release.
 //
 //   dotnet Costs.dll monitor | steps          a worker with a monitor
 //   dotnet Costs.dll leader | candidate NAME  a worker in the election NAME. A candidate expects another one to lead

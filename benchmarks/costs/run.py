@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Says whether ordinary programs cost more with today's libraries than with those of the former release.
+"""Says whether ordinary programs cost more with today's libraries than with those of the previous release.
 
     sudo benchmarks/costs/run.py [--former COMMIT] [--today COMMIT] [PROGRAM..]
 
@@ -23,14 +23,13 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path.append(str(ROOT / 'tests/compatibility/faults'))
-import compare  # type: ignore  # noqa: E402
+sys.path.append(str(ROOT / 'tests'))
+import harness  # type: ignore  # noqa: E402
 
 TRIES = 4
 TIMEOUT = 120
@@ -65,8 +64,8 @@ LIMITS = {
     'stop: ms': (2, 100),
 }
 
-# What a release costs more on purpose, and CHANGELOG.md says so: by the former release, the program and the figure.
-INTENDED = {('824d4217', 'standby', 'open connections'): 1}
+# What a release costs more on purpose, and CHANGELOG.md says so: by the previous release, the program and the figure.
+INTENDED: dict[tuple[str, str, str], float] = {}
 
 Figures = dict[str, float]
 
@@ -142,7 +141,7 @@ def start_programs(stack: contextlib.ExitStack, kind: str, releases: list[Path])
     if kind == 'standby':
         Program(stack, releases[0], 3, 'pacemaker').ask('start')
         for name in names.values():
-            compare.cluster('exec', 3, 'corosync-cmapctl', '-s', f'quorum_managed.leader.{name}', 'str',
+            harness.cluster('exec', 3, 'corosync-cmapctl', '-s', f'quorum_managed.leader.{name}', 'str',
                             'version=1 token=1 since=1')
     if kind in ('candidate', 'standby'):
         for leader in [Program(stack, release, 3, 'leader', name) for release, name in names.items()]:
@@ -162,8 +161,8 @@ def open_requests(stack: contextlib.ExitStack, program: Program) -> None:
 
 def measure(kind: str, releases: list[Path]) -> list[Figures]:
     """Returns the figures of each release."""
-    compare.cluster('heal')
-    compare.cluster('wait', '1 2 3', 'yes')
+    harness.cluster('heal')
+    harness.cluster('wait', '1 2 3', 'yes')
     with ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
         programs = start_programs(stack, kind, releases)
         figures = [{'start: ms': start} for start in pool.map(Program.wait_for_start, programs)]
@@ -173,7 +172,7 @@ def measure(kind: str, releases: list[Path]) -> list[Figures]:
             list(pool.map(lambda program: program.ask(f'steps {STEPS}'), programs))
         elif kind == 'web':
             list(pool.map(lambda program: open_requests(stack, program), programs))
-            compare.cluster('partition', 1, 2, 3)
+            harness.cluster('partition', 1, 2, 3)
             for program, found in zip(programs, figures):
                 found['cancel: ms'] = program.ask('cancelled')['cancel']
             time.sleep(SETTLE_SECONDS)
@@ -218,43 +217,31 @@ def build_releases(folder: Path, former: str, today: str) -> list[Path]:
     for release, commit in releases.items():
         if commit == str(ROOT):
             for project in LIBRARIES:
-                compare.build(ROOT / f'src/Quorum.Managed.{project}')
-        checkout = compare.check_out(commit, LIBRARIES)
+                harness.build(ROOT / f'src/Quorum.Managed.{project}')
+        checkout = harness.check_out(commit, LIBRARIES)
         release.mkdir()
         for project in LIBRARIES:
-            for library in compare.output(checkout, project).glob('Quorum.Managed*.dll'):
+            for library in harness.output(checkout, project).glob('Quorum.Managed*.dll'):
                 shutil.copy(library, release)
     project_file = folder / 'programs/Costs.csproj'
     project_file.parent.mkdir()
-    project_file.write_text(compare.PROJECT.format(sources=HERE, libraries=folder / 'former'))
-    compare.build(project_file, '-o', folder / 'built')
+    project_file.write_text(harness.PROJECT.format(sources=HERE, libraries=folder / 'former'))
+    harness.build(project_file, '-o', folder / 'built')
     for release in releases:
         shutil.copytree(folder / 'built', release, dirs_exist_ok=True)
     return list(releases)
 
 
-@contextlib.contextmanager
-def private_cluster(folder: Path) -> Iterator[None]:
-    # The programs must reach this cluster, and no other.
-    for name in [name for name in os.environ if name.upper().startswith(('QUORUM_', 'CLUSTER_'))]:
-        del os.environ[name]
-    os.environ.update(CLUSTER_DIR=str(folder), CLUSTER_TOKEN='default', CLUSTER_TIMEOUT=str(TIMEOUT))
-    # The guard removes the cluster when this process ends in any way.
-    with subprocess.Popen([ROOT / 'tests/cluster', 'guard'], stdin=subprocess.PIPE, start_new_session=True):
-        compare.cluster('up', 3)
-        yield
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('programs', nargs='*', metavar='PROGRAM', help=f'{", ".join(PROGRAMS)}; default: all')
-    parser.add_argument('--former', default=compare.FORMER, metavar='COMMIT', help='default: %(default)s')
+    parser.add_argument('--former', default=harness.FORMER, metavar='COMMIT', help='default: %(default)s')
     parser.add_argument('--today', default=str(ROOT), metavar='COMMIT')
     arguments = parser.parse_args()
     if unknown := set(arguments.programs) - set(PROGRAMS):
         parser.error(f'{unknown.pop()} is no program. Choose from: {", ".join(PROGRAMS)}')
     if os.geteuid() != 0:
-        compare.fail(2, 'a cluster needs root')
+        harness.fail(2, 'a cluster needs root')
 
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     print(f'former: {arguments.former}\ntoday: {arguments.today}')
@@ -262,11 +249,11 @@ def main() -> int:
         releases = build_releases(Path(folder), arguments.former, arguments.today)
         # .NET would compile hot code again during the measurement, which costs more than an idle program does.
         os.environ.update(DOTNET_TieredCompilation='0', DOTNET_EnableDiagnostics='0')
-        with private_cluster(Path(folder, 'cluster')):
+        with harness.private_cluster(Path(folder, 'cluster')):
             higher = [cost for kind in arguments.programs or PROGRAMS
                       for cost in find_higher_costs(kind, releases, arguments.former)]
     if higher:
-        print(f'\nThese cost more than with the former release, in each of {TRIES} tries:', *higher, sep='\n  ')
+        print(f'\nThese cost more than with the previous release, in each of {TRIES} tries:', *higher, sep='\n  ')
         return 1
     print('\nAll costs are within their limits.')
     return 0
@@ -276,4 +263,4 @@ if __name__ == '__main__':
     try:
         sys.exit(main())
     except (OSError, subprocess.SubprocessError) as error:
-        compare.fail(2, str(error))
+        harness.fail(2, str(error))

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the same programs with two releases through the same faults, and compares what happens to them.
 
-    sudo tests/compatibility/faults/compare.py [--short] [--former COMMIT] [--today COMMIT] [FAULT..]
+    sudo tests/compatibility/faults/compare.py [--former COMMIT] [--today COMMIT] [FAULT..]
 
 Both releases run at the same time on node 1 of one real cluster, with three nodes and corosync's own timing. The
 programs are those of Program.cs, and quorum exec. A commit is built from the git history, into artifacts/releases. A
@@ -27,8 +27,9 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[2]
-FORMER = '824d4217'  # 0.6.0
+sys.path.append(str(HERE.parents[1]))
+from harness import FORMER, PROJECT, ROOT, build, check_out, cluster, fail, output, private_cluster
+
 TRIES = 3
 PATIENCE = 120
 
@@ -38,77 +39,14 @@ TOLERANCE = 1.5
 # A program that has done something within this time is at work.
 RECENT = 2
 
-# Programs, fact, the former release's value, today's. A time can be "longer" and "shorter".
+# Programs, fact, the previous release's value, today's. A time can be "longer" and "shorter".
 INTENDED = []
-
-PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup>
-    <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
-    <ImplicitUsings>enable</ImplicitUsings>
-    <Nullable>enable</Nullable>
-    <InvariantGlobalization>true</InvariantGlobalization>
-    <GenerateDependencyFile>false</GenerateDependencyFile>
-  </PropertyGroup>
-  <ItemGroup>
-    <Compile Include="{sources}/*.cs" />
-    <FrameworkReference Include="Microsoft.AspNetCore.App" />
-    <Reference Include="{libraries}/Quorum.Managed*.dll" Private="false" />
-  </ItemGroup>
-</Project>
-"""
 
 # The command of exec. It says what the work of Program.cs says.
 COMMAND = ('trap "echo $0 stopped; exit 0" TERM; echo $0 start; '
            'while :; do echo $0 write; sleep 0.1 & wait $!; done')
 EXECS = {'exec-live': ['--restart'], 'exec-once': [], 'exec-strict': ['--restart', '--strict'],
          'exec-leader': ['--restart', '--leader', '{name}-exec']}
-
-
-def fail(code, message):
-    print(f'compare: {message}', file=sys.stderr)
-    sys.exit(code)
-
-
-def run(*command, **options):
-    result = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                            text=True, check=False, **options)
-    if result.returncode != 0:
-        fail(2, f'{" ".join(result.args)} has failed:\n{result.stdout}')
-
-
-def cluster(*words):
-    run(ROOT / 'tests/cluster', *words)
-
-
-def build(project, *options):
-    run('dotnet', 'build', project, '-c', 'Release', '-p:RunAnalyzers=false', '-v', 'quiet', *options)
-
-
-def output(checkout, project):
-    return checkout / f'src/Quorum.Managed.{project}/bin/Release/net10.0'
-
-
-def check_out(release, projects):
-    """The folder of a release in which these projects are built."""
-    if os.path.isdir(release):
-        checkout = pathlib.Path(release).resolve()
-        for project in projects:
-            if not output(checkout, project).is_dir():
-                fail(2, f'build it first: dotnet build {checkout}/src/Quorum.Managed.{project} -c Release')
-        return checkout
-
-    checkout = ROOT / 'artifacts/releases' / release
-    if not checkout.is_dir():
-        archive = subprocess.run(['git', '-C', ROOT, 'archive', release], capture_output=True, check=False)
-        if archive.returncode != 0:
-            fail(3, f'the git history lacks {release}. In a shallow clone, run: git fetch --unshallow')
-        checkout.mkdir(parents=True)
-        subprocess.run(['tar', '-x', '-C', checkout], input=archive.stdout, check=True)
-    for project in projects:
-        if not (output(checkout, project) / ('quorum.dll' if project == 'Cli' else 'Quorum.Managed.dll')).exists():
-            build(checkout / f'src/Quorum.Managed.{project}')
-    return checkout
 
 
 def compile_programs(former):
@@ -125,20 +63,19 @@ def compile_programs(former):
 class Release:
     """The commands that start the programs with one release."""
 
-    def __init__(self, name, checkout, programs, folder, short):
+    def __init__(self, name, checkout, programs, folder):
         shutil.copytree(programs, folder)
         for library in output(checkout, 'Hosting').glob('Quorum.Managed*.dll'):
             shutil.copy(library, folder)
         self.commands = {'process': ['dotnet', folder / 'Compared.dll', name]}
-        for host in ['slow-leader'] if short else ['slow-leader', 'slow-quorate']:
+        for host in ['slow-leader', 'slow-quorate']:
             self.commands[f'host-{host}'] = ['dotnet', folder / 'Compared.dll', name, host]
-        if not short:
-            shutil.copytree(output(checkout, 'Cli'), folder / 'command')
-            self.commands['host-hung'] = ['dotnet', folder / 'Compared.dll', name, 'hung']
-            for program, options in EXECS.items():
-                self.commands[program] = [folder / 'command/quorum', 'exec',
-                                          *(option.format(name=name) for option in options),
-                                          '--', 'sh', '-c', COMMAND, program]
+        shutil.copytree(output(checkout, 'Cli'), folder / 'command')
+        self.commands['host-hung'] = ['dotnet', folder / 'Compared.dll', name, 'hung']
+        for program, options in EXECS.items():
+            self.commands[program] = [folder / 'command/quorum', 'exec',
+                                      *(option.format(name=name) for option in options),
+                                      '--', 'sh', '-c', COMMAND, program]
 
 
 class Trial:
@@ -327,7 +264,7 @@ def compare(fault, releases, verbose):
                     for fact, value in today[program].items()))
         found = differences(former, today, INTENDED)
         for (program, fact), (then, now) in found.items():
-            print(f'  {fault}, try {attempt}: {program}, {fact}: {then} with the former release, {now} today')
+            print(f'  {fault}, try {attempt}: {program}, {fact}: {then} with the previous release, {now} today')
         lasting = found if lasting is None else {key: found[key] for key in found if key in lasting}
         if not lasting:
             break
@@ -343,7 +280,6 @@ def main():
     parser.add_argument('faults', nargs='*', metavar='FAULT', help=f'{", ".join(FAULTS)}; default: all')
     parser.add_argument('--former', default=FORMER, metavar='COMMIT')
     parser.add_argument('--today', default=str(ROOT), metavar='COMMIT')
-    parser.add_argument('--short', action='store_true', help='two processes for each release, and the fault "hang"')
     parser.add_argument('--verbose', action='store_true', help='print all facts, as FORMER | TODAY')
     arguments = parser.parse_args()
     if unknown := set(arguments.faults) - set(FAULTS):
@@ -351,25 +287,14 @@ def main():
     if os.geteuid() != 0:
         fail(2, 'a cluster needs root')
 
-    projects = ['Hosting'] if arguments.short else ['Hosting', 'Cli']
+    projects = ['Hosting', 'Cli']
     checkouts = {'former': check_out(arguments.former, projects), 'today': check_out(arguments.today, projects)}
     programs = compile_programs(checkouts['former'])
     with tempfile.TemporaryDirectory(prefix='quorum-compare-') as folder:
-        releases = [Release(name, checkout, programs, pathlib.Path(folder, name), arguments.short)
+        releases = [Release(name, checkout, programs, pathlib.Path(folder, name))
                     for name, checkout in checkouts.items()]
-        # The programs must reach this cluster, and no other.
-        os.environ.pop('QUORUM_ENDPOINT', None)
-        os.environ.update(CLUSTER_DIR=f'{folder}/cluster', CLUSTER_TOKEN='default', CLUSTER_SHM='private',
-                          CLUSTER_SHM_SIZE='2g', CLUSTER_TIMEOUT=str(PATIENCE))
-        # The guard removes the cluster when this process ends in any way.
-        guard = subprocess.Popen([ROOT / 'tests/cluster', 'guard'], stdin=subprocess.PIPE, start_new_session=True)
-        try:
-            cluster('up', 3)
-            faults = arguments.faults or (['hang'] if arguments.short else FAULTS)
-            results = [compare(fault, releases, arguments.verbose) for fault in faults]
-        finally:
-            guard.stdin.close()
-            guard.wait()
+        with private_cluster(f'{folder}/cluster', CLUSTER_SHM_SIZE='2g'):
+            results = [compare(fault, releases, arguments.verbose) for fault in arguments.faults or FAULTS]
     sys.exit(0 if all(results) else 1)
 
 
