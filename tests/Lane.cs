@@ -25,6 +25,9 @@ internal static class Lane
     /// <summary>Leaders under faults.</summary>
     public const string Leaders = nameof(Leaders);
 
+    /// <summary>The part of <see cref="Leaders"/> that plays each kind of fault of an election.</summary>
+    public const string Elections = nameof(Elections);
+
     /// <summary>The arithmetic of votes, beside clusters with each option of votequorum.</summary>
     public const string Votes = nameof(Votes);
 
@@ -50,9 +53,6 @@ internal static class Lane
     public const string Quiet = nameof(Quiet);
 
     // Parts of Architecture.Tests.
-
-    /// <summary>Compiles with Native AOT, or needs programs that were compiled that way.</summary>
-    public const string NativeAot = nameof(NativeAot);
 
     /// <summary>Builds the site.</summary>
     public const string Site = nameof(Site);

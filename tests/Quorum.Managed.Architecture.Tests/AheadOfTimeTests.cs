@@ -7,7 +7,7 @@ namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>Native AOT and trimming: a program that holds all of the libraries, and the tool.</summary>
 [NonParallelizable]
-[Category(Lane.NativeAot), Category(Lane.Rare)]
+[Category(Lane.Rare)]
 public sealed class AheadOfTimeTests
 {
     // The first bytes of a native program.

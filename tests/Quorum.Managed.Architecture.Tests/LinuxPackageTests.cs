@@ -6,7 +6,7 @@ namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>The .deb and .rpm packages of deploy/packages.sh, on a copy of this machine.</summary>
 [NonParallelizable]
-[Category(Lane.NativeAot), Category(Lane.Rare)]
+[Category(Lane.Rare)]
 public sealed class LinuxPackageTests
 {
     // A root directory that shows this machine's files and keeps each change for itself. systemd does not run there:

@@ -72,7 +72,7 @@ public sealed class PackageWorkerTests
 
     [TestCase("PublishTrimmed")]
     [TestCase("PublishAot")]
-    [Category(Lane.NativeAot), Category(Lane.Rare)]
+    [Category(Lane.Rare)]
     public async Task Published_worker_follows_the_options_of_its_host(string property)
     {
         Require("clang");
@@ -85,7 +85,7 @@ public sealed class PackageWorkerTests
 
     // Only a library of the program names our package.
     [Test]
-    [Category("Corosync"), Category(Lane.NativeAot), Category(Lane.Rare)]
+    [Category("Corosync"), Category(Lane.Rare)]
     public async Task Statically_linked_worker_follows_corosync_in_an_empty_image()
     {
         Require("clang", "ld.lld", "podman", "runc");

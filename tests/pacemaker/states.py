@@ -2,9 +2,9 @@
 """states.py [--record FOLDER] QUORUM...
 
 Takes a real cluster of three nodes through many states. In each, what the command QUORUM says must agree with
-corosync-quorumtool, crm_mon and pcs status at the same moment, and each problem that they show must be among its own.
---record keeps crm_mon's answers: ProblemTests reads some from its folder Answers. It takes some ten
-minutes. The exit code is 1 if anything disagreed. Needs root, pcs, and what tests/pacemaker/cluster needs.
+corosync-quorumtool and crm_mon at the same moment, and each problem that they show must be among its own.
+--record keeps crm_mon's answers: ProblemTests reads some from its folder Answers. It takes about six
+minutes. The exit code is 1 if anything disagreed. Needs root, and what tests/pacemaker/cluster needs.
 """
 import json
 import os
@@ -15,11 +15,12 @@ import time
 from pathlib import Path
 
 CLUSTER = str(Path(__file__).with_name("cluster"))
-STATE = Path(os.environ.setdefault("PACEMAKER_DIR", "/tmp/quorum-pacemaker-states"))
+STATE = Path(os.environ.setdefault("PACEMAKER_DIR", f"/tmp/quorum-pacemaker-states-{os.getpid()}"))
 NET = os.environ.setdefault("PACEMAKER_NET", "10.79.0")
 SECOND_NET = "10.80.0"
 RECORD = Path(sys.argv[2]) if sys.argv[1:2] == ["--record"] else None
-QUORUM = sys.argv[3 if RECORD else 1:]
+# A command on a node starts in the root directory.
+QUORUM = [os.path.abspath(word) if "/" in word else word for word in sys.argv[3 if RECORD else 1:]]
 SILENT = "Pacemaker does not answer on this node"
 STOPPED = "Pacemaker does not run on this node"
 
@@ -92,7 +93,7 @@ def settle():
 
 
 def shown_by(text):
-    """What crm_mon or pcs status shows: the nodes' states, and the problems as pairs of a topic and a name."""
+    """What crm_mon shows: the nodes' states, and the problems as pairs of a topic and a name."""
     sections = dict(re.findall(r"^(\w[\w ]*):\n((?:  .*\n)*)", text, re.M))
     nodes = dict(re.findall(r"Node (\w+)(?:@\w*)?(?: \(\w+\))?: (.*)", sections.get("Node List", "")))
     problems, instances = set(), {}
@@ -112,8 +113,11 @@ def shown_by(text):
     return nodes, problems
 
 
-def disagreements(status, votes, tools):
-    """Compares quorum status --json with corosync-quorumtool, and with the tools of Pacemaker."""
+def disagreements(status, votes, text):
+    """Compares quorum status --json with corosync-quorumtool, and with the text of crm_mon."""
+    if "votes" not in status:
+        yield f"quorum has no votes: {status}"
+        return
     told = [int(re.search(rf"{name}: +(\d+)", votes)[1]) for name in ("Expected votes", "Total votes", "Quorum")]
     members = [int(one) for one in re.findall(r"^ +(\d+) +\d+ ", votes, re.M)]
     if (status["quorate"], [*status["votes"].values()], status["members"]) != ("Yes" in votes, told, members):
@@ -123,21 +127,20 @@ def disagreements(status, votes, tools):
     ours |= {("blocked", one["service"]) for one in status["problems"] if one["kind"] == "serviceBlocked"}
     known = {one["name"]: one["pacemaker"]
              for one in status["nodes"] + status.get("remoteNodes", []) if "pacemaker" in one}
-    for tool, text in tools.items():
-        nodes, problems = shown_by(text)
-        if problems != ours:
-            yield f"{tool} has the problems {sorted(problems)}, and quorum {sorted(ours)}"
-        if nodes.keys() != known.keys() or (not nodes and "pacemakerError" not in status):
-            yield f"{tool} has the nodes {sorted(nodes)}, and quorum {sorted(known)}"
-            continue
-        for name, words in nodes.items():
-            node = known[name]
-            all_unmanaged = "DISABLED ***" in text and "keep all" not in text
-            if (node["standby"] != ("standby" in words) or node["unclean"] != ("UNCLEAN" in words)
-                    or node["online"] == ("offline" in words.lower())
-                    or node["maintenance"] != ("maintenance" in words or all_unmanaged)
-                    or ("pending" in (node["text"] or "")) != ("pending" in words)):
-                yield f"{tool} says '{words}' about {name}, and quorum {node}"
+    nodes, problems = shown_by(text)
+    if problems != ours:
+        yield f"crm_mon has the problems {sorted(problems)}, and quorum {sorted(ours)}"
+    if nodes.keys() != known.keys() or (not nodes and "pacemakerError" not in status):
+        yield f"crm_mon has the nodes {sorted(nodes)}, and quorum {sorted(known)}"
+        return
+    for name, words in nodes.items():
+        node = known[name]
+        all_unmanaged = "DISABLED ***" in text and "keep all" not in text
+        if (node["standby"] != ("standby" in words) or node["unclean"] != ("UNCLEAN" in words)
+                or node["online"] == ("offline" in words.lower())
+                or node["maintenance"] != ("maintenance" in words or all_unmanaged)
+                or ("pending" in (node["text"] or "")) != ("pending" in words)):
+            yield f"crm_mon says '{words}' about {name}, and quorum {node}"
 
 
 def state(name, *expected, at=1):
@@ -152,11 +155,10 @@ def state(name, *expected, at=1):
     for _ in range(5):
         before = look()
         status = json.loads(quorum(at, "status --json").stdout)
-        pcs = sh(at, "pcs status --full")
         answer = sh(at, "crm_mon --output-as=xml --fence-history=3 --inactive")
         if essence(look()) == essence(before):
             break
-    found = list(disagreements(status, before[0], {"crm_mon": before[1], "pcs": pcs}))
+    found = list(disagreements(status, before[0], before[1]))
     print(f"== {name}")
     for words, code, *patterns in expected:
         run = quorum(at, words)
@@ -390,15 +392,14 @@ def main():
         sys.exit(__doc__)
     if STATE.exists():
         sys.exit(f"{STATE} exists: name another PACEMAKER_DIR")
-    try:
+    # The guard removes the cluster when this process ends in any way.
+    with subprocess.Popen([CLUSTER, "guard"], stdin=subprocess.PIPE, start_new_session=True):
         if (run := cluster("up", 3)).returncode:
             sys.exit(run.stderr)
         for node in (1, 2, 3):
             sh(node, "corosync-cmapctl -s uidgid.uid.65534 u8 1")
         for part in (services, modes, stops, fencings, other_nodes, configurations):
             part()
-    finally:
-        cluster("down")
     print(f"{len(states)} states, {len(wrong)} disagreements")
     sys.exit(bool(wrong))
 

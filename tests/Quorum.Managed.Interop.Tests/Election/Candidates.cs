@@ -21,6 +21,9 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
     /// <summary>The lease durations in seconds, which the processes take in turn. 0 is the default.</summary>
     public string[] Durations { get; init; } = ["0"];
 
+    public TimeSpan LongestDuration =>
+        TimeSpan.FromSeconds(Durations.Max(static seconds => double.Parse(seconds, CultureInfo.InvariantCulture)));
+
     public void Start(int node, int clockError = 0)
     {
         string peer = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
@@ -42,6 +45,20 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
         Start(node, clockError);
     }
 
+    /// <summary>Waits until each node's process is a member of the election's group.</summary>
+    public async Task WaitUntilAllHaveJoinedAsync()
+    {
+        using CancellationTokenSource limit = new(Wait.Bound);
+        foreach ((int node, NodeProcess process) in _processes)
+        {
+            while (!await HasJoinedAsync(node))
+            {
+                Assert.That(limit.IsCancellationRequested, Is.False, $"Node {node} has no candidate. {process.Error}");
+                _ = await Wait.BeforeAskingAgainAsync();
+            }
+        }
+    }
+
     public void Pause(int node) => _processes[node].Signal(Stop);
 
     public void Resume(int node) => _processes[node].Signal(Continue);
@@ -56,4 +73,11 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
             await process.DisposeAsync();
         }
     }
+
+    // Below a group's name, each member has an indented line: its id, its node, and the node's address in parentheses.
+    private async Task<bool> HasJoinedAsync(int node) =>
+        (await cluster.Node(node).RunAsync("corosync-cpgtool")).Output.Split('\n')
+            .SkipWhile(static line => line != "quorum_managed.election.faults")
+            .Skip(1).TakeWhile(static line => line.StartsWith('\t'))
+            .Any(line => line.Contains($" {node} (", StringComparison.Ordinal));
 }

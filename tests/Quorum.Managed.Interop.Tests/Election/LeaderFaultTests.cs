@@ -9,6 +9,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// are never two leaders, and tokens only grow.
 /// </summary>
 /// <remarks>
+/// <para>CI plays three kinds of faults. The lane faults/elections plays each kind once, or N times with QUORUM_LONG=N.
+/// The following variables make other campaigns of <see cref="Faults_never_make_two_leaders"/>.</para>
 /// <para>QUORUM_LEADER_FAULTS is the number of random faults, QUORUM_LEADER_KIND a part of the names of those to take, and
 /// QUORUM_SEED repeats a run. Without them there are three faults. QUORUM_LEADER_CLUSTERS is the number of clusters
 /// that share the faults and run at once. The run prints for how long nobody wrote; with QUORUM_RECORD=1 it plays the
@@ -53,26 +55,55 @@ public sealed class LeaderFaultTests : CorosyncFixture
 
     private static int Token => LeaseSettings.Number("QUORUM_LEADER_TOKEN", 0);
 
+    [TearDown]
+    public void PrintPauses()
+    {
+        if (_pauses.Count > 0)
+        {
+            TestContext.Out.WriteLine($"\n{Table()}");
+            _pauses.Clear();
+        }
+    }
+
     [Test]
     public async Task Faults_never_make_two_leaders()
     {
         int seed = Rounds.Seed;
         int number = LeaseSettings.Number("QUORUM_LEADER_FAULTS", 0);
         int clusters = LeaseSettings.Number("QUORUM_LEADER_CLUSTERS", 1);
-        try
+        string durations = Environment.GetEnvironmentVariable("QUORUM_LEADER_DURATIONS") ?? "0";
+        string kind = Environment.GetEnvironmentVariable("QUORUM_LEADER_KIND") ?? "";
+        IEnumerable<LeaderFault> Choose(LeaderFault[] all, Random random)
         {
-            await Task.WhenAll(Enumerable.Range(0, clusters).Select(
-                i => Task.Run(() => PlayAsync(seed + i, (number + clusters - 1) / clusters))));
+            LeaderFault[] kinds = Array.FindAll(
+                all, one => one.Name.Contains(kind, StringComparison.Ordinal) && (one.IsInManual || !Records));
+            Assert.That(kinds, Is.Not.Empty, "QUORUM_LEADER_KIND names no fault.");
+            return number > 0
+                ? Shuffle(kinds, random).Take((number + clusters - 1) / clusters)
+                : kinds.Where(static one => one.IsInShortRun);
         }
-        finally
-        {
-            await TestContext.Out.WriteLineAsync($"\n{Table()}");
-        }
+
+        await Task.WhenAll(Enumerable.Range(0, clusters).Select(
+            i => Task.Run(() => PlayAsync(seed + i, durations, HasWhims, Choose))));
 
         if (Records)
         {
             Record();
         }
+    }
+
+    // Whims start processes during partitions, where mixed durations allow two leaders. So each has its own cluster.
+    [Test]
+    [Category(Lane.Rare), Category(Lane.Elections)]
+    public async Task No_kind_of_fault_makes_two_leaders_with_mixed_durations_or_with_whims()
+    {
+        static IEnumerable<LeaderFault> EachKind(LeaderFault[] all, Random random) =>
+            Shuffle(all, random).Take(all.Length * Rounds.Factor);
+
+        // A leader uses the shortest duration. With four values for three nodes, that is not always the default.
+        await Task.WhenAll(
+            PlayAsync(Rounds.Seed, "15 10 12 0", hasWhims: false, EachKind),
+            PlayAsync(Rounds.Seed, "0", hasWhims: true, EachKind));
     }
 
     [Test]
@@ -93,35 +124,29 @@ public sealed class LeaderFaultTests : CorosyncFixture
         Assert.That(writes.Since(from).DistinctBy(static write => write.Token).Count(), Is.EqualTo(1));
     }
 
-    private async Task PlayAsync(int seed, int number)
+    private async Task PlayAsync(
+        int seed, string durations, bool hasWhims, Func<LeaderFault[], Random, IEnumerable<LeaderFault>> choose)
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Options);
         Random random = new(seed);
         using LeaderWrites writes = new(Path.GetTempFileName());
-        await using Candidates candidates = new(cluster, writes.Path, HasWhims ? new Random(seed) : null)
+        await using Candidates candidates = new(cluster, writes.Path, hasWhims ? new Random(seed) : null)
         {
-            Durations = (Environment.GetEnvironmentVariable("QUORUM_LEADER_DURATIONS") ?? "0").Split(' '),
+            Durations = durations.Split(' '),
         };
-        string kind = Environment.GetEnvironmentVariable("QUORUM_LEADER_KIND") ?? "";
-        LeaderFault[] kinds =
-        [
-            .. new LeaderFaults(cluster, candidates, random).All
-                .Where(one => one.Name.Contains(kind, StringComparison.Ordinal) && (one.IsInManual || !Records)),
-        ];
+        LeaderFault[] kinds = new LeaderFaults(cluster, candidates, random).All;
         foreach (CorosyncNode node in cluster.Nodes)
         {
             candidates.Start(node.Id);
         }
 
         Stopwatch watch = Stopwatch.StartNew();
-        foreach (LeaderFault fault in number > 0
-            ? Shuffle(kinds, random).Take(number)
-            : kinds.Where(static kind => kind.IsInShortRun))
+        foreach (LeaderFault fault in choose(kinds, random))
         {
-            LeaderFault played = HasWhims && fault.RepairAsync is not null && random.Next(2) == 0
+            LeaderFault played = hasWhims && fault.RepairAsync is not null && random.Next(2) == 0
                 ? WithStart(fault, candidates, random)
                 : fault;
-            (TimeSpan pause, TimeSpan end) = await PlayAsync(cluster, played, writes);
+            (TimeSpan pause, TimeSpan end) = await PlayAsync(cluster, candidates, played, writes);
             lock (_pauses)
             {
                 _ = _pauses.TryAdd(Array.IndexOf(kinds, fault), (fault.Name, []));
@@ -130,8 +155,8 @@ public sealed class LeaderFaultTests : CorosyncFixture
 
             await TestContext.Progress.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{watch.Elapsed.TotalSeconds:F0} s, seed {seed}: {played.Name}: nobody wrote for "
-                + $"{pause.TotalSeconds:F1} s, until {end.TotalSeconds:F1} s after it"));
+                $"{watch.Elapsed.TotalSeconds:F0} s, seed {seed}, durations {durations}: {played.Name}: "
+                + $"nobody wrote for {pause.TotalSeconds:F1} s, until {end.TotalSeconds:F1} s after it"));
             Assert.That(writes.Judge(), Is.Empty, $"seed {seed}, {writes.Path}");
         }
 
@@ -174,15 +199,19 @@ public sealed class LeaderFaultTests : CorosyncFixture
 
     // Returns the longest time for which nobody wrote, and its end since the fault.
     private static async Task<(TimeSpan Pause, TimeSpan End)> PlayAsync(
-        CorosyncCluster cluster, LeaderFault fault, LeaderWrites writes)
+        CorosyncCluster cluster, Candidates candidates, LeaderFault fault, LeaderWrites writes)
     {
+        // Candidates with different durations exclude each other only if they have met before a partition.
+        await candidates.WaitUntilAllHaveJoinedAsync();
         int leader = await WaitForLeaderAsync(writes, Now + Steady, Wait.Bound);
         TimeSpan from = Now;
         await fault.InjectAsync(leader);
         TimeSpan? to = null;
         try
         {
-            _ = await WaitForLeaderAsync(writes, from + fault.Shows, LongestFault);
+            // The repair must not come before the longest lease has run out.
+            TimeSpan lease = fault.RepairAsync is null ? TimeSpan.Zero : candidates.LongestDuration;
+            _ = await WaitForLeaderAsync(writes, from + fault.Shows + lease, LongestFault + lease);
             to = Now;
         }
         catch (TimeoutException)
