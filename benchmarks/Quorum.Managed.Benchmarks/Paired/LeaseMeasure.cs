@@ -14,15 +14,15 @@ internal static class LeaseMeasure
 
     private static readonly (string Title, string Unit, Goal Goal)[] Rows =
     [
-        ("first yes", "s", Goal.None),
+        ("time to the first lease", "s", Goal.None),
         ("requests of one monitor a second", "/s", Goal.ManagedAtMost(12, "<= 12")),
         ("processor time of its process a second", "ms", Goal.None),
         ("least time left of a healthy lease", "s", new Goal(">= 2.6 s", static (left, _) => left >= 2.6)),
-        ("time without a yes after the process has paused for 1 s", "ms", Goal.ManagedAtMost(0, "0")),
-        ("time without a yes after the process has paused for 2 s", "ms", Goal.ManagedAtMost(0, "0")),
+        ("time without a lease after the process has paused for 1 s", "ms", Goal.ManagedAtMost(0, "0")),
+        ("time without a lease after the process has paused for 2 s", "ms", Goal.ManagedAtMost(0, "0")),
         ("processor time of a daemon a second, with ten leased processes on each node", "ms",
             Goal.ManagedAtMost(20, "<= 20 ms")),
-        ("time without a yes when another node dies", "s", Goal.None),
+        ("time without a lease when another node dies", "s", Goal.None),
     ];
 
     public static IEnumerable<(string Label, string Title)> Titles =>
@@ -39,7 +39,7 @@ internal static class LeaseMeasure
     }
 
     // The child process. It prints the seconds until its first yes. Then it reads numbers of seconds. It watches its
-    // monitor for each, and prints the least time that the lease had left, and the time without a yes.
+    // monitor for each, and prints the least time that the lease had left, and the time without a lease.
     public static async Task FollowAsync()
     {
         await using QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.Leased });

@@ -4,7 +4,7 @@ namespace Quorum.Managed.Simulation.Tests;
 
 // Holds the library to the promises of the manual. It knows the true time and the true state of the cluster, and sees
 // the library through its public members and through Probes. This file has the promises about a yes:
-// docs/guarantees.md. What it lets pass is listed in tests/results.md, "Allowances".
+// docs/guarantees.md. What it lets pass is listed in this project's README.md, "Allowances".
 internal sealed partial class Checker(World world)
 {
     // For "at once": threads take their time even in a process that is well.
