@@ -33,7 +33,7 @@ spec:
           # Your registry's name of the image that deploy/Containerfile makes.
           image: localhost/quorum:latest
           imagePullPolicy: IfNotPresent
-          args: [watch, --json]
+          args: [watch, --json, --wait]
           securityContext:
             # Root without capabilities. For another user add runAsUser: 1000 and runAsGroup: 1000 here, and
             # allow it on the node: docs/errors.md.

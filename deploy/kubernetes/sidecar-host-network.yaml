@@ -3,6 +3,9 @@
 # application's first process (samples/Container). The rest is as in daemonset-host-network.yaml.
 # A node that is also cut off from the API server cannot report the failure, so its pod stays ready until Kubernetes
 # misses the node.
+# Put this spec into the template of your Deployment: kubectl drain refuses a bare Pod. If the application has a port,
+# a new pod cannot start beside the old one on the host's network, so the Deployment needs
+#   strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -14,10 +17,11 @@ spec:
   containers:
     - name: app
       image: localhost/app:latest
+      imagePullPolicy: IfNotPresent
     - name: quorum
       image: localhost/quorum:latest
       imagePullPolicy: IfNotPresent
-      args: [watch, --json]
+      args: [watch, --json, --wait]
       securityContext:
         readOnlyRootFilesystem: true
         allowPrivilegeEscalation: false

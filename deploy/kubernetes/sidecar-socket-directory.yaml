@@ -3,6 +3,7 @@
 # transport, qb_ipc_type: shm. Debian's corosync puts the sockets into /tmp and hides its /tmp from the host: the node
 # also needs PrivateTmp=no for corosync.service (docs/containers.md).
 # The directory is mounted, not the files: corosync makes new socket files at each start.
+# Put this spec into the template of your Deployment: kubectl drain refuses a bare Pod.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -12,10 +13,11 @@ spec:
   containers:
     - name: app
       image: localhost/app:latest
+      imagePullPolicy: IfNotPresent
     - name: quorum
       image: localhost/quorum:latest
       imagePullPolicy: IfNotPresent
-      args: [watch, --json]
+      args: [watch, --json, --wait]
       securityContext:
         readOnlyRootFilesystem: true
         allowPrivilegeEscalation: false

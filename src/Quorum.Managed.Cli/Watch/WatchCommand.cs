@@ -12,12 +12,19 @@ internal static class WatchCommand
             "Show every change of membership and quorum as it happens: a live table on a terminal, otherwise a line " +
             "for each change. Ctrl-C ends it.");
         DaemonArguments arguments = DaemonArguments.ForAnswer(command);
+        Option<bool> wait = new("--wait")
+        {
+            Description = "If the first connection to corosync fails, say why and keep trying, instead of exiting "
+                + "with 2. Use it for a service or a pod that can start before corosync.",
+        };
+        command.Add(wait);
         command.SetAction((result, cancellationToken) => StopSignals.ShowAsync(
             host,
             async signals =>
             {
                 using WatchDisplay display = new(host, arguments.Json(result));
-                await new Watcher(arguments.Connection(result), display.Show).RunAsync(signals.Token);
+                WaitingNotice? waiting = result.GetValue(wait) ? new("corosync", host.WriteError) : null;
+                await new Watcher(arguments.Connection(result), display.Show, waiting).RunAsync(signals.Token);
                 return ExitCodes.Done;
             },
             cancellationToken));

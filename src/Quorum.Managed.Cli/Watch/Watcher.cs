@@ -5,7 +5,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Cli;
 
 // Shows every notification. Connects again when the daemon goes away or no longer answers.
-internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent> show)
+// waiting: says why the first connection is still awaited. If it is null, the first attempt must succeed.
+internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent> show, WaitingNotice? waiting = null)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
@@ -15,11 +16,13 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
     private ExceptionDispatchInfo? _unwritten;
     private TimeSpan _pause = FirstPause;
 
-    // Ends only by an exception: it was cancelled, nothing can be shown, or the first attempt to connect failed. Then
-    // the daemon is not there, or the options are wrong.
+    // Ends only by an exception: it was cancelled, nothing can be shown, or an attempt that had to succeed has failed.
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        QuorumConnection connection = await QuorumConnection.ConnectAsync(options, cancellationToken);
+        QuorumConnection connection = waiting is null
+            ? await QuorumConnection.ConnectAsync(options, cancellationToken)
+            : await RetryAsync(
+                error => waiting.ReportIfDue(() => new(FailureCodes.Of(error), error.Message)), cancellationToken);
         while (true)
         {
             try
@@ -36,11 +39,13 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
                 Show(new WatchEvent.Disconnected(DateTimeOffset.UtcNow, CommandHost.OneLine(problem)));
             }
 
-            connection = await ReconnectAsync(cancellationToken);
+            connection = await RetryAsync(
+                error => Show(new WatchEvent.RetryFailed(DateTimeOffset.UtcNow, CommandHost.OneLine(error.Message))),
+                cancellationToken);
         }
     }
 
-    private async Task<QuorumConnection> ReconnectAsync(CancellationToken cancellationToken)
+    private async Task<QuorumConnection> RetryAsync(Action<QuorumException> report, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -52,7 +57,7 @@ internal sealed class Watcher(QuorumConnectionOptions options, Action<WatchEvent
             }
             catch (QuorumException e)
             {
-                Show(new WatchEvent.RetryFailed(DateTimeOffset.UtcNow, CommandHost.OneLine(e.Message)));
+                report(e);
             }
         }
     }

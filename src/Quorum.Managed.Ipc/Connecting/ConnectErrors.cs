@@ -19,6 +19,10 @@ internal static class ConnectErrors
         + "(docker run --network=host), or enable filesystem sockets (/etc/libqb/force-filesystem-sockets; make that "
         + "file only while corosync and Pacemaker are stopped).";
 
+    private const string EnableSocketFiles =
+        "If it is: corosync makes socket files only with /etc/libqb/force-filesystem-sockets (make that file only "
+        + "while corosync and Pacemaker are stopped), and on Debian its unit hides them unless it has PrivateTmp=no.";
+
     private const string MountTheDirectory =
         "corosync makes a new socket file at each start, and the mount of a file keeps the old one: "
         + "mount the directory of the socket instead, or restart this container.";
@@ -33,7 +37,8 @@ internal static class ConnectErrors
 
         (string problem, string? remedy) = (errno, address.IsPath) switch
         {
-            (Errno.ENOENT, true) => ($"There is no socket at {address.Value}.", IsCorosyncRunning),
+            (Errno.ENOENT, true) => (
+                $"There is no socket at {address.Value}.", IsCorosyncRunning + " " + EnableSocketFiles),
             (Errno.ECONNREFUSED, false) => (
                 $"Nobody listens at the abstract address '{address.Value}' in this network namespace.",
                 IsCorosyncRunning + " " + ShareNetwork),

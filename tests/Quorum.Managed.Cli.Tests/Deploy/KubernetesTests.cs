@@ -36,6 +36,15 @@ public sealed partial class KubernetesTests
         Assert.That(found, Is.Positive);
     }
 
+    // Kubernetes pulls an image with the tag latest by default, and restarts a container ever more slowly.
+    [TestCaseSource(nameof(Manifests))]
+    public void Pod_starts_without_a_registry_and_without_corosync(string file)
+    {
+        YamlMappingNode[] all = [.. Containers(PodOf(file))];
+        Assert.That(all.Select(static container => Text(container, "imagePullPolicy")), Is.All.EqualTo("IfNotPresent"));
+        Assert.That(Words(all.Single(IsOurs), "args"), Does.Contain("--wait"));
+    }
+
     // A restart cannot bring quorum back. A probe must end by its own limit, which has a message, before the kubelet's.
     [TestCaseSource(nameof(Manifests))]
     public void Probes_are_for_readiness_only_and_end_by_themselves(string file)

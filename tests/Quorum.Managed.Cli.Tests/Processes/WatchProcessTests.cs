@@ -34,6 +34,25 @@ public sealed class WatchProcessTests
         Assert.That((await watch.WaitAsync(Wait.Bound)).ExitCode, Is.Zero);
     }
 
+    [Test]
+    public async Task Watch_with_wait_outlasts_a_missing_daemon_and_ends_on_a_signal([Values] bool daemonStarts)
+    {
+        string endpoint = "abstract:quorum-test-" + Guid.NewGuid().ToString("N");
+        await using NodeProcess watch = CommandProcess.Start("watch", "--json", "--wait", "--endpoint", endpoint);
+        await Wait.UntilAsync(
+            () => watch.Error.Contains("still waiting for corosync: Nobody listens", StringComparison.Ordinal),
+            "the reason");
+        if (daemonStarts)
+        {
+            await using QuorumSimulator late =
+                QuorumSimulator.Start(new() { Address = QuorumEndpoint.Parse(endpoint).Addresses[0] });
+            await ReadUntilAsync(watch, "\"quorate\":true");
+        }
+
+        watch.Signal(NodeProcess.Terminate);
+        Assert.That((await watch.WaitAsync(Wait.Bound)).ExitCode, Is.Zero);
+    }
+
     // Nothing happens in the cluster after the first line.
     [TestCase("--json")]
     [TestCase]

@@ -32,7 +32,7 @@ public sealed class FindingErrorTests : ErrorTableFixture
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { FileSystemSockets = true });
         string path = cluster.Node(1).Root + "/tmp/quorum";
         await cluster.StopAsync(1);
-        Expect(() => ConnectTo(path), path, "systemctl status corosync");
+        Expect(() => ConnectTo(path), path, "systemctl status corosync", "force-filesystem-sockets", "PrivateTmp=no");
     }
 
     [Row("Nobody listens at the socket …: it was left behind by a daemon that died.")]
