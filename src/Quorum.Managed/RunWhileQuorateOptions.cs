@@ -41,7 +41,8 @@ public sealed record RunWhileQuorateOptions
     /// The work's token is then cancelled <see cref="Grace"/> before the lease ends, so the grace has passed when the
     /// lease ends. The grace must therefore be shorter than what a lease has left just before it is renewed, which
     /// grows with corosync's timeouts. The default always fits. If a grace that you set does not, the call throws
-    /// <see cref="InvalidOperationException"/>, and the message names the longest one.
+    /// <see cref="InvalidOperationException"/>, and the message names the longest one. Do not give the process a CPU
+    /// limit that its work can use up: the limit also holds up this library, so the cancellation can come late.
     /// </remarks>
     public bool Strict { get; init; }
 

@@ -202,7 +202,8 @@ internal sealed unsafe class GuardHandle
         else
         {
             _notify($"the guard process does not answer, so exec kills it{(_hasReportedKill ? "" : " and the command")} "
-                + $"with SIGKILL, {KillReport.Rounded(waited)} after the stop began. This machine may be overloaded");
+                + $"with SIGKILL, {KillReport.Rounded(waited)} after the stop began. This machine may be overloaded, "
+                + "or a CPU limit may be used up");
             IsGone = _hasReportedKill = true;
         }
 

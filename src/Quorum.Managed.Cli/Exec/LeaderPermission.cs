@@ -108,8 +108,10 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // If the term still lasts, a renewal came after the guard had acted.
     public override string WhyStopped() => _term?.Term.EndReason
         ?? (_term is not { Lasts: true } ? ToString()
-            : _end is null ? "exec itself did not run within --max-staleness; this machine may be overloaded"
-            : "the term was not renewed in time; a longer --lease-duration or a shorter --grace leaves more time");
+            : _end is null ? "exec itself did not run within --max-staleness; this machine may be overloaded, or a CPU "
+                + "limit may be used up"
+            : "the term was not renewed in time; a longer --lease-duration or a shorter --grace leaves more time. "
+                + "A CPU limit that is used up can also cause this");
 
     // The election also names this node just before and after a term, and while another process leads here.
     public override string ToString() => Error?.Message

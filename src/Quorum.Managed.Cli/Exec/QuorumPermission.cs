@@ -72,11 +72,11 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
     public override string WhyStopped() => (IsHeld, options.Strict, _snapshot) switch
     {
         (true, true, _) or (_, _, { UnknownReason: QuorumUnknownReason.LeaseExpired }) =>
-            "the lease was not renewed in time. With --strict that happens when any node fails or is cut off, or when "
-            + "packets are lost; 'quorum status' shows the present state",
+            "the lease was not renewed in time. With --strict that happens when any node fails or is cut off, when "
+            + "packets are lost, or when a CPU limit is used up; 'quorum status' shows the present state",
         (true, false, _) or (_, _, { UnknownReason: QuorumUnknownReason.Stale }) =>
             $"corosync has not answered for {Durations.Format(options.MaxStaleness)} (--max-staleness). It may hang, "
-            + "or this machine may be overloaded",
+            + "this machine may be overloaded, or a CPU limit may be used up",
         (_, _, { IsQuorate: true }) => $"quorum was lost or unknown for a moment; now {_snapshot}",
         (_, _, { State: QuorumState.Inquorate }) => $"{_snapshot}; 'quorum status' says what brings quorum back",
         _ => $"{QuorumStateNames.Explain(_snapshot.UnknownReason, options.Strict)}; {_snapshot}",

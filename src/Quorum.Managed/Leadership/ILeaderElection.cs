@@ -65,6 +65,10 @@ public interface ILeaderElection
     /// call and reaches the caller. Only work that was told to stop starts again, with the next term.
     /// </para>
     /// <para>Several calls at a time share one term. It ends when the last of their work has ended.</para>
+    /// <para>
+    /// Do not give the process a CPU limit that its work can use up. The limit also holds up this library, so an
+    /// elected term can end without a fault, and the cancellation can come late.
+    /// </para>
     /// </remarks>
     Task<bool> RunWhileLeaderAsync(
         Func<Leadership, CancellationToken, Task> work,

@@ -52,6 +52,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         await TickUntilAsync(() => term.IsLost);
         term.Leave();
         Assert.That(term.Term.EndReason, Does.Contain("not renewed in time").And.Contain("LeaseDuration"));
+        Assert.That(term.Term.EndReason, Does.Contain("CPU limit"));
         Assert.That(term.Term.EndReason, Does.Match(@"This cluster needs \d+ s"));
     }
 

@@ -16,8 +16,8 @@ internal static class ElectionReasons
         + "to election";
 
     public const string Stalled =
-        "this process could not renew its lease, because it was suspended, had no processor, or its thread pool was "
-        + "starved";
+        "this process could not renew its lease, because it was suspended, had no processor, had used up a CPU limit, "
+        + "or its thread pool was starved";
 
     public const string Joining = "this process has not joined the other candidates yet";
 
@@ -32,7 +32,8 @@ internal static class ElectionReasons
     private static string Option => OptionNames.LeaseDuration;
 
     public static string NotRenewed(LeaseDurations durations, NeededDuration? needed) =>
-        "the lease was not renewed in time, because messages did not get through the cluster. "
+        "the lease was not renewed in time, because messages did not get through the cluster, or a CPU limit held "
+        + "this process up. "
         + durations.Shorter switch
         {
             (var node, null) =>
@@ -43,7 +44,7 @@ internal static class ElectionReasons
             null when needed is { } need && durations.Own >= need.Least =>
                 $"One fault of another node needs a {Option} of {TextOf(need)}, and this process has "
                 + $"{TextOf(durations.Own)}. Check whether this node was cut off, or packets are being lost",
-            null => $"That happens when any node dies, is cut off or loses packets. A longer {Option} keeps a leader "
+            null => $"Messages stall when any node dies, is cut off or loses packets. A longer {Option} keeps a leader "
                 + "working through the trouble of other nodes"
                 + (needed is { } need ? $". {Advice(need)}" : ""),
         };
