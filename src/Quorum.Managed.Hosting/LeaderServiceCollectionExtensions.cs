@@ -80,9 +80,20 @@ public static class LeaderServiceCollectionExtensions
         SettingsSection.WarnOfUnknownKeys<LeaderElectionSettings>(provider, name, logger);
         return new LeaderElection(
             name,
-            provider.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(name)
-                .ToOptions(error => logger.HandlerFailed(error)),
+            provider.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(name).ToOptions(Report),
             RegisteredClock.Choose(provider, name, logger));
+
+        void Report(Exception error)
+        {
+            if (error is TokenNotSavedException)
+            {
+                logger.TokenNotSaved(name, error.Message);
+            }
+            else
+            {
+                logger.HandlerFailed(error);
+            }
+        }
     }
 }
 

@@ -38,7 +38,7 @@ internal sealed class QuorumMonitorService(
         if (snapshot.State != last?.State
             || snapshot.UnknownReason != last.UnknownReason
             || IsIncomplete(snapshot) != IsIncomplete(last)
-            || !ReferenceEquals(snapshot.Error, last.Error))
+            || !Failures.AreSame(snapshot.Error, last.Error))
         {
             LogState(snapshot, last);
         }

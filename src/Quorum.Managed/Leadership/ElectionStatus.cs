@@ -55,7 +55,7 @@ internal sealed class ElectionStatus : IElectionReports
                 var (end, wait) =>
                     $"This process has stopped leading '{_election}': {end}. It cannot lead again yet: {wait}.",
             };
-            if (!string.Equals(message, _lastExplanation?.Message, StringComparison.Ordinal))
+            if (!Failures.AreSame(message, _lastExplanation?.Message))
             {
                 _lastExplanation = message is null ? null : new NotLeadingException(message);
             }
@@ -66,7 +66,7 @@ internal sealed class ElectionStatus : IElectionReports
 
     public void Fails(Exception? failure)
     {
-        if (!string.Equals(failure?.Message, Failure?.Message, StringComparison.Ordinal))
+        if (!Failures.AreSame(failure, Failure))
         {
             Volatile.Write(ref _failure, failure);
             FailureChanged?.Invoke(failure);
@@ -128,7 +128,7 @@ internal sealed class ElectionStatus : IElectionReports
         _wait = _isWaitOrdinary && (Failure is not null || HasSuccessor(_entered)) ? null : _wait;
         _waitingSince = _wait is null ? null : _waitingSince ?? _time.Now();
         string? wait = _isWaitOrdinary && _time.Now() - _waitingSince < LongestOrdinaryWait ? null : _wait;
-        if (wait is not null && !string.Equals(wait, _loggedWait, StringComparison.Ordinal))
+        if (wait is not null && !Failures.AreSame(wait, _loggedWait))
         {
             _idled.Post(new IdleReason(wait, HasLed: false));
         }

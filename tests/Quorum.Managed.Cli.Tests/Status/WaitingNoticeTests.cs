@@ -86,6 +86,7 @@ public sealed class WaitingNoticeTests
     public void Another_reason_of_an_election_is_news_although_it_has_the_same_type()
     {
         Assert.That(CodesOf("no resource"), Is.Not.EqualTo(CodesOf("no Pacemaker")));
+        Assert.That(CodesOf("no /dev/shm/qb-7-8-9-aaaaaa"), Is.EqualTo(CodesOf("no /dev/shm/qb-7-8-9-bbbbbb")));
 
         static object CodesOf(string text) => WaitingReason.Of(new InvalidOperationException(text), null, text).Codes;
     }

@@ -146,7 +146,7 @@ internal sealed class ElectionMemory : IDisposable
         return ((UnixFileMode)status.Mode & WritableByOthers) == UnixFileMode.None ? null : "other users can write it";
     }
 
-    private IOException Describe(string problem) => new(
+    private TokenNotSavedException Describe(string problem) => new(
         $"This process cannot save the last fencing token in {_path}: {problem}. It takes part in the "
         + "election all the same. Remove the file when no process of the election runs on this node.");
 
@@ -163,3 +163,6 @@ internal sealed class ElectionMemory : IDisposable
             : null;
     }
 }
+
+// Has a type of its own, so that a log can tell it from an exception of the user's code. It is never thrown.
+internal sealed class TokenNotSavedException(string message) : IOException(message);

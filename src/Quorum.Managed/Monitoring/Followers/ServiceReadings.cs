@@ -40,7 +40,7 @@ internal abstract record ServiceReading(ClusterPart Part)
 
     public static bool AreSame(ClusterPart? one, ClusterPart? other) =>
         one?.IsMissing == other?.IsMissing
-        && string.Equals(one?.Error?.Message, other?.Error?.Message, StringComparison.Ordinal);
+        && Failures.AreSame(one?.Error, other?.Error);
 }
 
 // ring: the membership that the votes are of. Null with votes that could not be read.
