@@ -27,6 +27,15 @@ internal static class ConnectErrors
         "corosync makes a new socket file at each start, and the mount of a file keeps the old one: "
         + "mount the directory of the socket instead, or restart this container.";
 
+    // The command must never list a file of a living daemon, whether corosync or Pacemaker. So it lists nothing unless
+    // the reader is root and sees the kernel's threads, which a PID namespace and hidepid hide. The first number in a
+    // name is the daemon's pid. A daemon in a container has another pid on the host, but it has its files mapped.
+    private const string FindLeftFiles =
+        "Daemons that were killed leave their files there. As root on the host, outside of any container, this lists "
+        + "the files that you may remove: [ -O /proc/2 ] && grep -qx kthreadd /proc/2/comm && for f in /dev/shm/qb-*; "
+        + "do [ -e /proc/$(echo \"$f\" | grep -oE '[0-9]+' | head -1) ] || grep -qsF \"$f\" /proc/*/maps "
+        + "|| echo \"$f\"; done";
+
     public static IpcException CannotConnect(IpcAddress address, SocketException cause)
     {
         int errno = Errno.Of(cause);
@@ -151,7 +160,8 @@ internal static class ConnectErrors
                 "has no room for another connection's files in its /dev/shm.",
                 "Enlarge it where the daemon runs (mount -o remount,size=; docker run --shm-size if corosync itself is "
                     + "in a container)"
-                    + (hasFixedSize ? "." : $", or ask for smaller rings ({IpcOptionNames.MaxMessageSize}).")),
+                    + (hasFixedSize ? ". " : $", or ask for smaller rings ({IpcOptionNames.MaxMessageSize}). ")
+                    + FindLeftFiles),
             Errno.ENOENT or Errno.ENOTDIR => (
                 "has no /dev/shm, where a connection's files would be.",
                 "Mount one where the daemon runs, if findmnt shows none there: mount -t tmpfs tmpfs /dev/shm."),

@@ -1,5 +1,6 @@
 using System.Text;
 using Quorum.Managed.Ipc;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
@@ -44,6 +45,40 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
             "a daemon without room in its shared memory",
             Patience);
         Expect(() => ConnectTo(cluster.Node(1)), "no room", "--shm-size", "MaxMessageSize");
+    }
+
+    [Test]
+    public async Task Advice_for_full_shared_memory_lists_only_the_files_of_a_dead_daemon()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { PrivateSharedMemory = true });
+        CorosyncNode node = cluster.Node(1);
+        QuorumConnectionOptions options = Usual with { SharedMemoryDirectory = node.Root + "/dev/shm" };
+        int killed = node.Pid;
+        await using (ConnectTo(node, options))
+        {
+            await cluster.KillAsync(1);
+        }
+
+        await Wait.UntilAsync(() => !Directory.Exists($"/proc/{killed}"), "the end of the daemon");
+        string left = (await node.RunAsync("sh", "-c", "ls -d /dev/shm/qb-*")).Output;
+        await cluster.StartNodeAsync(1);
+        await using QuorumConnection living = ConnectTo(node, options);
+
+        await using QuorumSimulator full = QuorumSimulator.Start();
+        using IDisposable fault = full.Inject(SimulatorFault.Refuse(Errno.ENOSPC));
+        string advice = Assert.Throws<QuorumConnectException>(
+            () => QuorumConnection.Connect(Usual with { Endpoint = QuorumEndpoint.Parse(full.Endpoint) }))!
+            .Message.Split("may remove: ")[1];
+
+        bool isHost = (await node.RunAsync("cat", "/proc/2/comm")).Output is "kthreadd\n";
+        Assert.That(left, Does.Contain($"/qb-{killed}-"));
+        Assert.That(await ListAsync(), Is.EquivalentTo((isHost ? left : "").Split('\n')));
+
+        // As in a container, which has a process 2 of its own.
+        Assert.That(await ListAsync("unshare", "--pid", "--fork", "--mount-proc", "timeout", "1h"), Is.All.Empty);
+
+        async Task<string[]> ListAsync(params string[] wrapper) =>
+            (await node.RunAsync([.. wrapper, "sh", "-c", advice])).Output.Split('\n');
     }
 
     [Row("The daemon at … has no /dev/shm, where a connection's files would be.")]

@@ -18,7 +18,7 @@ public sealed class FullSharedMemoryTests(string service, string remedy) : Servi
             () => _isGroup
                 ? CpgConnection.Connect(WithLimits(new CpgConnectionOptions()))
                 : (CorosyncConnection)VoteQuorumConnection.Connect(WithLimits(new VoteQuorumConnectionOptions())),
-            Throws.InstanceOf<QuorumConnectException>().With.Message.EndsWith(remedy));
+            Throws.InstanceOf<QuorumConnectException>().With.Message.Contains(remedy));
         _ = await served;
     }
 }
