@@ -197,7 +197,8 @@ report() { # LANE..
         again+=("$lane")
         grep -aE '^  (Failed|FAILED:) ' "$results/$lane.result"
     done
-    ((${#again[@]} == 0)) || echo "To repeat these lanes: tests/run.sh ${again[*]}"
+    ((${#again[@]} == 0)) ||
+        echo "To repeat these lanes: ${QUORUM_CHECKS:+QUORUM_CHECKS=$QUORUM_CHECKS }tests/run.sh ${again[*]}"
     read -r passed _ failed _ skipped _ <<<"$(counts "$@")"
     echo "$passed passed, $((failed += left_behind)) failed, $skipped skipped"
     ((failed == 0 && passed > 0))
