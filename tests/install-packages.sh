@@ -57,6 +57,9 @@ if [[ $1 != quick ]]; then
 fi
 if [[ $1 == all ]]; then
     need nft nftables
+    need chromium chromium
+    need lintian lintian
+    need rpmlint rpmlint
     need systemd-nspawn systemd-container
     need /usr/bin/qemu-aarch64-static qemu-user-static
     need aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross

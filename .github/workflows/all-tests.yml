@@ -32,4 +32,3 @@ jobs:
           path: |
             artifacts/tests
             artifacts/nodes
-            !artifacts/nodes/build

@@ -284,16 +284,12 @@ public sealed class LinuxPackageTests
         Assert.That((await RunAsync("dpkg-deb", "--field", deb, "Depends")).Trim(), Is.Empty);
     }
 
-    // They come with Debian, and CI does not install them.
     [TestCase("lintian", "--allow-root --fail-on error", "*.deb")]
     [TestCase("rpmlint", "", "*.rpm")]
     public async Task Checker_of_the_format_finds_no_error(string program, string options, string files)
     {
-        if (!Corosync.IsInstalled(program))
-        {
-            Assert.Ignore($"{program} is not installed");
-        }
-
+        Requirement.Check(
+            Corosync.IsInstalled(program) ? null : $"{program} is not installed", Assert.Ignore, Assert.Fail);
         string packages = await StandInsAsync();
         await using NodeProcess process = NodeProcess.Start(
             ["bash", "-c", $"{program} {options} {packages}/{files}"], [], keepOutput: true);

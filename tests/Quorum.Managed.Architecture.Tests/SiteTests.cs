@@ -4,8 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// The site of docs/build.sh, and its pages in a real Chromium, on a screen as narrow as a telephone's. Those are ignored
-/// without a Chromium, as the test of the gateway's page is.
+/// The site of docs/build.sh, and its pages in a real Chromium, on a screen as narrow as a telephone's.
 /// </summary>
 [NonParallelizable]
 [Category(Lane.Site), Category(Lane.Rare)]

@@ -17,15 +17,8 @@ internal sealed partial class Browser : IAsyncDisposable
 
     private Browser(NodeProcess process) => _process = process;
 
-    /// <summary>Without a Chromium the test is ignored, or fails if QUORUM_TEST_BROWSER asks for it.</summary>
-    public static void Require()
-    {
-        bool isAsked = Environment.GetEnvironmentVariable("QUORUM_TEST_BROWSER") is { Length: > 0 };
-        if (!Corosync.IsInstalled("chromium"))
-        {
-            (isAsked ? (Action<string>)Assert.Fail : Assert.Ignore)("chromium is not installed");
-        }
-    }
+    public static void Require() => Requirement.Check(
+        Corosync.IsInstalled("chromium") ? null : "chromium is not installed", Assert.Ignore, Assert.Fail);
 
     public static async Task<Browser> OpenAsync(string address, string folder)
     {

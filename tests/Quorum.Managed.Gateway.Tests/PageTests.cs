@@ -4,8 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Gateway.Tests;
 
 /// <summary>
-/// The page in a real Chromium. Debian's package is large, so that CI does not install it: without it the test is
-/// ignored, unless QUORUM_TEST_BROWSER asks for it. The pictures go to the folder that QUORUM_TEST_PICTURES names.
+/// The page in a real Chromium. The pictures go to the folder that QUORUM_TEST_PICTURES names.
 /// </summary>
 [Category(Lane.Rare)]
 public sealed class PageTests : SimulatedFixture

@@ -15,19 +15,15 @@ public abstract class NativeFixture
     private PrivateNetwork _network = null!;
 
     /// <summary>
-    /// tests/native/quorum_client.c, compiled. Where it cannot be, the test is ignored with the reason.
+    /// tests/native/quorum_client.c, compiled.
     /// </summary>
     protected static string ClientPath
     {
         get
         {
             (string? path, string? whyNot) = Client.Value;
-            if (path is null)
-            {
-                Assert.Ignore(whyNot!);
-            }
-
-            return path;
+            Requirement.Check(path is null ? whyNot : null, Assert.Ignore, Assert.Fail);
+            return path!;
         }
     }
 

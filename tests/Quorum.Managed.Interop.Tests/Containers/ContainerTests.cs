@@ -118,7 +118,7 @@ public sealed class ContainerTests : CorosyncFixture
         string filter = Path.Combine(Path.GetTempPath(), $"quorum-seccomp-{Environment.ProcessId}-{ipc}");
         if (NativeProgram.Compile(["gcc"], "seccomp.c", filter, out string? whyNot) is null)
         {
-            Assert.Ignore(whyNot!);
+            Requirement.Check(whyNot, Assert.Ignore, Assert.Fail);
         }
 
         try

@@ -14,7 +14,8 @@ public abstract class ServiceScenarioFixture : CorosyncFixture
     public async Task StartClusterAsync()
     {
         bool installed = NativeCmap.IsAvailable && NativeCfg.IsAvailable && NativeVoteQuorum.IsAvailable;
-        Assume.That(installed, "libvotequorum8, libcmap4 and libcfg7 are installed");
+        Requirement.Check(
+            installed ? null : "libvotequorum8, libcmap4 or libcfg7 is not installed", Assert.Ignore, Assert.Fail);
         _world = await ClusterWorld.StartAsync(ClusterOptions);
     }
 
