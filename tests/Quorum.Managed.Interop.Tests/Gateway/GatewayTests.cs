@@ -109,19 +109,23 @@ public sealed partial class GatewayTests : CorosyncFixture
         await using CorosyncCluster cluster =
             await CorosyncCluster.StartAsync(new() { Nodes = 3 });
         string file = Path.Combine(_folder, "state");
-        await using GatewayProcess gateway = await NodeGateway.StartAsync(cluster, 1, _folder, "--state-file", file);
+        await using GatewayProcess gateway =
+            await NodeGateway.StartAsync(cluster, 1, _folder, "--state-file", file, "--max-staleness", "1m");
         await gateway.UntilAsync("quorate");
         await UntilAsync("0\n");
         await cluster.KillAsync(3);
         await UntilAsync("1\n");
         await UntilAsync("0\n");
         GatewayAnswer status = await gateway.GetUntilAsync(
-            "/status", static answer => answer.Json.GetProperty("members").GetArrayLength() == 2, "the new members");
+            "/status",
+            static answer => answer.Json.GetProperty("changes")[0].GetProperty("members").GetArrayLength() == 2,
+            "the change of the members");
         Assert.That(
             status.Json.GetProperty("changes").EnumerateArray()
                 .Select(static change => change.GetProperty("state").GetString())
                 .TakeWhile(static state => state != "unknown"),
-            Is.EqualTo((string[])["quorate", "quorate"]));
+            Is.EqualTo((string[])["quorate", "quorate"]),
+            status.Body);
 
         Task UntilAsync(string content) =>
             Wait.UntilAsync(() => File.ReadAllText(file) == content, content, GatewayProcess.Bound);
