@@ -299,5 +299,5 @@ def test_dotnet_sample_stops_while_it_still_leads_in_each_step(cluster):
     take_each_step(0)
     cluster.everywhere("systemctl disable --now billing; journalctl --rotate; rm /var/log/journal/*/*@*")
     create_leader_resource(cluster)
-    cluster.everywhere("cp /shared/built/billing-pacemaker/* /opt/billing; systemctl enable --now billing")
+    cluster.everywhere("cp -r /shared/built/billing-pacemaker/* /opt/billing; systemctl enable --now billing")
     take_each_step(0)
