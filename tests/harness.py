@@ -82,5 +82,6 @@ def check_out(release, projects):
         subprocess.run(['tar', '-x', '-C', checkout], input=archive.stdout, check=True)
     for project in projects:
         if not (output(checkout, project) / ('quorum.dll' if project == 'Cli' else 'Quorum.Managed.dll')).exists():
-            build(checkout / f'src/Quorum.Managed.{project}')
+            # Up to 0.7.0, a new advisory fails the build.
+            build(checkout / f'src/Quorum.Managed.{project}', '-p:NuGetAudit=false')
     return checkout
