@@ -171,6 +171,21 @@ def test_container_comes_back_unless_it_is_meant_to_stay_stopped(cluster, engine
     assert node.state("billing") == "inactive" and not node.run(f"{engine} ps -q")
 
 
+@for_each(ENGINES)
+def test_container_that_waits_stops_cleanly_with_the_signals_of_postgresql_and_nginx(cluster, engine):
+    [node] = cluster.boot(1)
+    node.run("systemctl stop corosync")
+    container = Container(cluster, engine)
+    for signal in ("SIGINT", "SIGQUIT"):
+        with (container.files / "Dockerfile").open("a") as file:
+            file.write(f"STOPSIGNAL {signal}\n")
+        before = node.journal("billing").count("still waiting")
+        container.make_image("exec").start()
+        until(lambda: node.journal("billing").count("still waiting") > before, "exec waits")
+        node.run("systemctl stop billing")
+        assert node.state("billing") == "inactive", node.journal("billing")
+
+
 def test_container_of_the_dotnet_sample_leads_as_uid_1654(cluster):
     [node] = cluster.boot(1)
     Container(cluster, "docker").make_image("dotnet", "sample").start()
