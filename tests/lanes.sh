@@ -50,7 +50,7 @@ prepare() { # SUITE LANE..
     case $1 in
     quick) solution=tests/Quick.slnf packages=quick ;;
     ci) packages=ci; [[ ${QUORUM_CHECKS-} != 1 ]] || analyzers=true ;; # They double the compiler's time.
-    nodes | containers) solution=none made[none]=yes ;; # Their scripts build what they need.
+    nodes | old-nodes | containers) solution=none made[none]=yes ;; # Their scripts build what they need.
     esac
     echo "tests: building for the suite $1"
     # .ci/run sets QUORUM_RESTORED.

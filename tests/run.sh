@@ -17,7 +17,10 @@ names=()
 for argument; do
     case $argument in
     -h | --help) { sed -n '2,/^set /s/^#/#/p' tests/run.sh; echo; cat tests/lanes.txt; } | sed -E 's/^# ?//'; exit ;;
-    --all) names+=(ci builds mutants faults clusters versions nodes containers former); export QUORUM_CHECKS=1 ;;
+    --all)
+        names+=(ci builds mutants faults clusters versions nodes old-nodes containers former)
+        export QUORUM_CHECKS=1
+        ;;
     --long) export QUORUM_LONG=46 ;;
     *)
         [[ $argument && ${at_once[$argument]-}${project[$argument]-} ]] ||

@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [ci, builds, mutants, faults, clusters, versions, nodes, containers, former, sid]
+        suite: [ci, builds, mutants, faults, clusters, versions, nodes, old-nodes, containers, former, sid]
     continue-on-error: ${{ matrix.suite == 'sid' }} # Debian sid changes every day.
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -12,7 +12,7 @@ FORMER_VERSION, FORMER_COMMIT = "0.6.0", "824d4217"
 PACKAGES = WORK / "packages"
 
 
-def make_packages():
+def make_packages(with_gateway):
     architecture, debian = {"x86_64": ("x64", "amd64"), "aarch64": ("arm64", "arm64")}[platform.machine()]
     programs = WORK / f"programs/linux-{architecture}"
     programs.mkdir(parents=True)
@@ -27,8 +27,10 @@ def make_packages():
         run("dpkg-deb", "--extract", *(BUILT / "new").glob("quorum-managed_*.deb"), WORK / "unpacked")
         shutil.copy(WORK / "unpacked/usr/bin/quorum", programs)
     else:
-        for variable, name, script in (("QUORUM_TEST_COMMAND", "quorum", "deploy/build.sh"),
-                                       ("QUORUM_TEST_GATEWAY", "quorum-gateway", "deploy/build-gateway.sh")):
+        wanted = [("QUORUM_TEST_COMMAND", "quorum", "deploy/build.sh")]
+        if with_gateway:
+            wanted.append(("QUORUM_TEST_GATEWAY", "quorum-gateway", "deploy/build-gateway.sh"))
+        for variable, name, script in wanted:
             if given := os.environ.get(variable):
                 shutil.copy(given, programs / name)
             else:

@@ -65,7 +65,7 @@ def main(words):
         signal.signal(number, lambda *_: interrupted.set())
     run("tests/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
     # Before any cluster runs, because a compiler keeps all processors busy.
-    builds.make_packages()
+    builds.make_packages(with_gateway=not all(name.startswith("container") for name in names))
     if any(name.startswith("dotnet") for name in names):
         builds.make_dotnet_programs()
     if any(name.startswith("container") and "dotnet" in name for name in names):
