@@ -19,7 +19,6 @@ import math
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -38,6 +37,9 @@ TOLERANCE = 1.5
 
 # A program that has done something within this time is at work.
 RECENT = 2
+
+# The next process gets SIGTERM when the last one has ended, or after this time. Some are slow or hang on purpose.
+TURN = 1
 
 # Programs, fact, the previous release's value, today's. A time can be "longer" and "shorter".
 INTENDED = []
@@ -85,14 +87,14 @@ class Trial:
         self.commands, self.niceness = release.commands, niceness
         self.events = collections.defaultdict(list)
         self.lock = threading.Lock()
-        self.processes, self.readers = {}, []
+        self.processes, self.readers, self.stopped_at = {}, {}, {}
 
     def start(self, name):
         self.processes[name] = subprocess.Popen(
             [ROOT / 'tests/cluster', 'exec', '1', 'nice', '-n', str(self.niceness), 'setpriv', '--pdeathsig', 'KILL',
              *self.commands[name]], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        self.readers.append(threading.Thread(target=self.read, args=(name,), daemon=True))
-        self.readers[-1].start()
+        self.readers[name] = threading.Thread(target=self.read, args=(name,), daemon=True)
+        self.readers[name].start()
 
     def read(self, name):
         for line in self.processes[name].stdout:
@@ -122,16 +124,21 @@ class Trial:
             except BrokenPipeError:
                 pass
 
-    def signal(self, number):
-        for process in self.processes.values():
-            process.send_signal(number)
+    def stop(self, name):
+        self.stopped_at[name] = time.monotonic()
+        self.processes[name].terminate()
+        self.readers[name].join(TURN)
+
+    def time_of_stop(self, program):
+        return self.stopped_at.get(program, self.stopped_at['process'])
 
     def end(self, patience):
         deadline = time.monotonic() + patience
-        for reader in self.readers:
+        for reader in self.readers.values():
             reader.join(max(0, deadline - time.monotonic()))
-        self.signal(signal.SIGKILL)
-        for reader in self.readers:
+        for process in self.processes.values():
+            process.kill()
+        for reader in self.readers.values():
             reader.join(PATIENCE)
 
 
@@ -182,6 +189,13 @@ def start_in_pairs(trials):
     return idle
 
 
+def stop_in_turn(trials):
+    """If all processes stop at once on two processors, the work of either release can miss its grace of 0.3 s."""
+    for name in trials[0].commands:
+        for trial in trials:
+            trial.stop(name)
+
+
 def node_dies():
     cluster('kill', 3)
     cluster('wait', '1 2', 'yes')
@@ -223,14 +237,13 @@ def play(fault, releases):
             if idle := wait_until_all_work(trials):
                 print(f'  after the fault, these did not work: {" ".join(idle)}')
             over = time.monotonic()
-        for trial in trials:
-            trial.signal(signal.SIGTERM)
+        stop_in_turn(trials)
         patience = PATIENCE
     finally:
         for trial in trials:
             trial.end(patience)
-    return [{program: facts(events, start, over, program == 'process') for program, events in trial.events.items()}
-            for trial in trials]
+    return [{program: facts(events, start if over else trial.time_of_stop(program), over, program == 'process')
+             for program, events in trial.events.items()} for trial in trials]
 
 
 def differences(former, today, intended):
