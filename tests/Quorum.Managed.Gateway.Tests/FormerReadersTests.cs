@@ -77,6 +77,7 @@ public sealed partial class FormerReadersTests
             "--lease-margin", "100ms", "--interval", "200ms", "--state-file", StateFile, "--state-format", "json",
             "--on-change", $"env >{Told}.new; mv {Told}.new {Told}", "--on-change-timeout", "10s");
         await _gateway.UntilAsync("quorate");
+        await _gateway.UntilChangeAsync(static _ => true, "the first change");
         await _gateway.GetUntilAsync(
             "/metrics",
             static answer => answer.Body.Contains("\nquorum_link_up{", StringComparison.Ordinal)

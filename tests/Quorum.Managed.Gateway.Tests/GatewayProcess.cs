@@ -130,6 +130,10 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
     public Task<GatewayAnswer> UntilAsync(string state) =>
         GetUntilAsync("/readyz", answer => answer.Text("state") == state, state);
 
+    /// <summary>Waits for the newest of the changes in /status. /readyz and the command can have it earlier.</summary>
+    public Task<GatewayAnswer> UntilChangeAsync(Func<JsonElement, bool> condition, string what) => GetUntilAsync(
+        "/status", answer => answer.Json.GetProperty("changes").EnumerateArray().Take(1).Any(condition), what);
+
     /// <summary>Waits until the log, which is written behind the events, has a text.</summary>
     public Task UntilLoggedAsync(string text) =>
         Wait.UntilAsync(() => Process.Error.Contains(text, StringComparison.Ordinal), text);

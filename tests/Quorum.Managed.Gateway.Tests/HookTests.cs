@@ -44,7 +44,7 @@ public sealed class HookTests : SimulatedFixture
             "--on-change", $"echo \"$QUORUM_STATE $QUORUM_REASON\" >>{Told}");
         await UntilAsync("^quorate $");
         Assert.That(await File.ReadAllLinesAsync(Told), Is.EqualTo((string[])["quorate "]));
-        GatewayAnswer status = await gateway.GetAsync("/status");
+        GatewayAnswer status = await gateway.UntilChangeAsync(static _ => true, "the first change");
         Assert.That(
             status.Json.GetProperty("changes").EnumerateArray()
                 .Select(static change => change.GetProperty("state").GetString()),
@@ -116,8 +116,7 @@ public sealed class HookTests : SimulatedFixture
         Simulator.Cluster.Partition([1], [2, 3]);
         string last = (await gateway.UntilAloneAsync()).Text("ringId")!;
         // The gateway's loop has handed it to the hook when the events have it.
-        await gateway.GetUntilAsync(
-            "/status", answer => answer.Json.GetProperty("changes")[0].GetProperty("ringId").GetString() == last, last);
+        await gateway.UntilChangeAsync(change => change.GetProperty("ringId").GetString() == last, last);
         await File.WriteAllTextAsync(go, "");
         await UntilAsync("^" + last + "$");
         string[] lines = await File.ReadAllLinesAsync(Told);

@@ -105,9 +105,9 @@ public sealed class PathTests : SimulatedFixture
         Assert.That(answer.Code, Is.EqualTo(503));
         Assert.That((await gateway.GetAsync("/metrics")).Body, Does.Contain("quorum_state{state=\"unknown\"} 1\n"));
         Assert.That((await gateway.GetAsync("/status")).Code, Is.EqualTo(200));
+        await gateway.UntilLoggedAsync("Nobody listens");
         await using QuorumSimulator late = QuorumSimulator.Start(new() { Address = Simulator.Address });
         await gateway.UntilAsync("quorate");
-        await gateway.UntilLoggedAsync("Nobody listens");
         Assert.That(gateway.Process.Error.Split("Nobody listens"), Has.Length.EqualTo(2), "said once");
     }
 

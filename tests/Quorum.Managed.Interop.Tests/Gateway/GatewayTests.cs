@@ -116,10 +116,8 @@ public sealed partial class GatewayTests : CorosyncFixture
         await cluster.KillAsync(3);
         await UntilAsync("1\n");
         await UntilAsync("0\n");
-        GatewayAnswer status = await gateway.GetUntilAsync(
-            "/status",
-            static answer => answer.Json.GetProperty("changes")[0].GetProperty("members").GetArrayLength() == 2,
-            "the change of the members");
+        GatewayAnswer status = await gateway.UntilChangeAsync(
+            static change => change.GetProperty("members").GetArrayLength() == 2, "the change of the members");
         Assert.That(
             status.Json.GetProperty("changes").EnumerateArray()
                 .Select(static change => change.GetProperty("state").GetString())
