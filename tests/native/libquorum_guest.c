@@ -55,7 +55,9 @@ static cs_error_t try_open(quorum_handle_t *handle)
 static quorum_handle_t open_handle(void)
 {
     quorum_handle_t handle;
-    CHECK(try_open(&handle) == CS_OK);
+    cs_error_t error = try_open(&handle);
+    if (error != CS_OK) printf("try_open: error %d, %m\n", error);
+    CHECK(error == CS_OK);
     return handle;
 }
 
@@ -530,15 +532,19 @@ static void no_address_space_left(void) { use_up_memory(RLIMIT_AS); }
 static void no_data_left(void) { use_up_memory(RLIMIT_DATA); }
 
 // A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits
-// when it has no descriptor left.
+// when it has no descriptor left. It also frees the sockets' names, because corosync draws those at random, and may
+// give the name of an ended connection to a new one.
 static void many_handles(void)
 {
     CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 16384, 16384 }) == 0);
+    int nameless = socket(AF_UNIX, SOCK_DGRAM, 0);
     for (int i = 0; i < 4096; i++) {
         int lowest = dup(0);
         close(lowest);
         shared = open_handle();
-        for (int k = 0; k < 8; k++) shutdown(lowest + k, SHUT_RDWR);
+        for (int fd = lowest; fd < lowest + 8; fd++) {
+            if (shutdown(fd, SHUT_RDWR) == 0) CHECK(dup2(nameless, fd) == fd);
+        }
     }
 
     quorum_handle_t handle;
