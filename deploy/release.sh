@@ -183,7 +183,7 @@ ready=$staged staged=''
 mv --no-target-directory "$ready" "$target" ||
     fail "the files are complete, but cannot take the place of $target. They are in $ready"
 echo "$target: $(wc -l <"$target/SHA256SUMS") files of $version, from $commit. Two builds gave the same bytes."
-echo "Before you publish them, check that ordinary programs cost no more than with the former release:"
+echo "Before you publish them, check that ordinary programs cost no more than with the previous release:"
 echo "    sudo benchmarks/costs/run.py"
 echo "Then tag the commit:"
 echo "    git tag -a v$version -m $version $commit"
