@@ -47,7 +47,8 @@ if [[ $1 != quick ]]; then
     need ocf-tester resource-agents
     need xmllint libxml2-utils
     need ha_cluster_exporter prometheus-hacluster-exporter
-    # MariaDB's packages conflict with MySQL's, and its tests are optional.
+    compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || need initdb postgresql
+    # MariaDB's packages conflict with MySQL's, so its tests are optional on a machine with MySQL.
     command -v mysql mysqld >/dev/null || need mariadbd mariadb-server-core mariadb-client-core
     need mmdebstrap mmdebstrap
     need /usr/share/keyrings/debian-archive-keyring.gpg debian-archive-keyring # Ubuntu lacks Debian's keys.

@@ -6,7 +6,7 @@ namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>
 /// The SQL lines of docs/fencing-tokens.md that keep late writers out, run by the database's own client. Users trust their data
-/// to them. SQLite must be there; the servers are tried where they are installed.
+/// to them. Our checks may lack MariaDB only where MySQL, which conflicts with it, is installed.
 /// </summary>
 [TestFixture("sqlite")]
 [TestFixture("postgresql")]
@@ -28,9 +28,9 @@ public sealed partial class FenceTests(string database)
         """
         as=; [ "$(id -u)" != 0 ] || as='setpriv --reuid nobody --regid nogroup --clear-groups'
         chmod 755 . && mkdir data run && { [ -z "$as" ] || chown nobody data run; }
-        $as initdb -D "$PWD/data" -A trust -U fence >&2 || exit
+        $as "$0initdb" -D "$PWD/data" -A trust -U fence --no-locale >&2 || exit
         (until psql -h "$PWD/run" -U fence -d postgres -c 'SELECT 1' 2>/dev/null >&2; do sleep 0.1; done; touch ready) &
-        exec $as postgres -D "$PWD/data" -k "$PWD/run" -c listen_addresses= -c fsync=off
+        exec $as "$0postgres" -D "$PWD/data" -k "$PWD/run" -c listen_addresses= -c fsync=off
         """;
 
     private const string MariaDb =
@@ -45,6 +45,12 @@ public sealed partial class FenceTests(string database)
 
     private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs/fencing-tokens.md"));
 
+    // Debian and Ubuntu keep PostgreSQL's server out of the PATH. Elsewhere this is empty.
+    private static readonly string PostgresPrefix =
+        (Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql") : [])
+        .Select(static version => version + "/bin/")
+        .FirstOrDefault(static folder => File.Exists(folder + "initdb"), "");
+
     private string _folder = null!;
     private NodeProcess? _server;
 
@@ -54,20 +60,21 @@ public sealed partial class FenceTests(string database)
         string[] programs = database switch
         {
             "sqlite" => ["sqlite3"],
-            "postgresql" => ["initdb", "postgres", "psql"],
+            "postgresql" => [PostgresPrefix + "initdb", PostgresPrefix + "postgres", "psql"],
             _ => ["mariadb-install-db", "mariadbd", "mariadb"],
         };
         string[] missing = [.. programs.Where(static program => !Corosync.IsInstalled(program))];
         if (missing.Length > 0)
         {
             string reason = $"not installed: {string.Join(", ", missing)}";
-            Requirement.Check(reason, Assert.Ignore, database == "sqlite" ? Assert.Fail : Assert.Ignore);
+            bool isOptional = database == "mariadb" && Array.Exists(["mysql", "mysqld"], Corosync.IsInstalled);
+            Requirement.Check(reason, Assert.Ignore, isOptional ? Assert.Ignore : Assert.Fail);
         }
 
         _folder = Directory.CreateTempSubdirectory("quorum-fence-").FullName;
         if (database != "sqlite")
         {
-            _server = Start("sh", "-c", database == "postgresql" ? Postgres : MariaDb);
+            _server = Start("sh", "-c", database == "postgresql" ? Postgres : MariaDb, PostgresPrefix);
             await Wait.UntilAsync(
                 () => _server.HasExited || File.Exists(Path.Combine(_folder, "ready")), "the server", Wait.Bound);
             Assert.That(_server.HasExited, Is.False, _server.Error);
@@ -148,7 +155,7 @@ public sealed partial class FenceTests(string database)
     private NodeProcess Connect() => database switch
     {
         "sqlite" => Start("stdbuf", "-oL", "sqlite3", "-cmd", ".timeout 120000", "database"),
-        "postgresql" => Start("psql", "-qAt", "-h", $"{_folder}/run", "-U", "fence", "postgres"),
+        "postgresql" => Start("psql", "-XqAt", "-h", $"{_folder}/run", "-U", "fence", "postgres"),
         _ => Start(
             "mariadb", "--no-defaults", "-uroot", "-S", "run/socket", "-N", "-B", "--unbuffered", "--force", "fence"),
     };
