@@ -12,6 +12,7 @@ internal static unsafe class FileCalls
     private const int OpenNonBlocking = 0x800;
     private const int OpenCloseOnExec = 0x80000;
     private const int OpenPath = 0x200000;
+    private const int SetStatusFlags = 4;
 
     // STATX_TYPE, STATX_MODE, STATX_NLINK and STATX_UID.
     private const int StatxWanted = 0x1 | 0x2 | 0x4 | 0x8;
@@ -34,11 +35,15 @@ internal static unsafe class FileCalls
     }
 
     // Opens an existing file for reading and writing, or only for reading. Does not follow a link.
-    public static int OpenFile(
-        SafeFileHandle directory, string name, out SafeFileHandle file, bool canWrite = true) => Take(
-        Libc.Openat(
-            directory, name, (canWrite ? OpenReadWrite : 0) | OpenNonBlocking | OpenNoFollow | OpenCloseOnExec),
-        out file);
+    public static int OpenFile(SafeFileHandle directory, string name, out SafeFileHandle file, bool canWrite = true)
+    {
+        int flags = (canWrite ? OpenReadWrite : 0) | OpenNonBlocking | OpenNoFollow | OpenCloseOnExec;
+        int error = Take(Libc.Openat(directory, name, flags), out file);
+
+        // O_NONBLOCK keeps a named pipe from blocking the call above. It must not stay, because .NET 11 takes such a
+        // descriptor for a stream, and RandomAccess then ignores its offset.
+        return error != 0 ? error : ErrorOf(Libc.Fcntl(file, SetStatusFlags, 0));
+    }
 
     // Opens a file only to find out what it is. Does not follow a link.
     public static int OpenName(SafeFileHandle directory, string name, out SafeFileHandle opened) =>

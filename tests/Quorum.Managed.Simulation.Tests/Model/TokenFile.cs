@@ -76,6 +76,15 @@ internal static class TokenFile
         return Trouble == FileTrouble.NoStatus ? Errno.ENOMEM : 0;
     }
 
+    public static int Status(string path, out FileStatus status)
+    {
+        status = new FileStatus((int)FileType.Regular | OwnerMayWrite, OwnUid, 1);
+        return 0;
+    }
+
+    public static void SetLength(SafeFileHandle file, long length) =>
+        Checker.Require(false, $"{Scheduler.Current} shortens a file that has one record");
+
     public static int Read(SafeFileHandle file, Span<byte> bytes, long offset)
     {
         Checker.Require(!file.IsInvalid && !file.IsClosed, $"{Scheduler.Current} reads a file that is not open");
@@ -83,8 +92,8 @@ internal static class TokenFile
             : Trouble == FileTrouble.Damaged ? Damaged[Scheduler.Current!.Number % Damaged.Length]
             : file.DangerousGetHandle() == First ? Machine.File
             : Machine.SecondFile;
-        content.CopyTo(bytes);
-        return content.Length;
+        content.AsSpan((int)offset).CopyTo(bytes);
+        return content.Length - (int)offset;
     }
 
     public static void Write(SafeFileHandle file, byte[] bytes, long offset)

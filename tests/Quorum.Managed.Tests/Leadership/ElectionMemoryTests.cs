@@ -40,6 +40,52 @@ public sealed class ElectionMemoryTests
     }
 
     [Test]
+    public void File_has_one_record_however_often_it_is_written()
+    {
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        for (long token = Long; token <= Long + 3; token++)
+        {
+            memory.Keep(ElectionClock.Continue(token, token, Today, Now));
+        }
+
+        Assert.That(File.ReadAllText(FilePath), Is.EqualTo(Content(Long + 3)));
+    }
+
+    // .NET 11 ignores the offset of a descriptor that has O_NONBLOCK. This finds that flag on every runtime.
+    [Test]
+    public void File_is_not_left_in_nonblocking_mode()
+    {
+        const int nonBlocking = 0x800;
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+        string flags = File.ReadLines($"/proc/self/fdinfo/{Descriptor()}")
+            .Single(static line => line.StartsWith("flags:", StringComparison.Ordinal));
+        Assert.That(Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & nonBlocking, Is.Zero);
+    }
+
+    // On .NET 11, 0.8.0 wrote each record behind the last one that it had read. So the highest can be anywhere.
+    [Test]
+    public void File_with_many_records_gives_the_highest_and_gets_one_again(
+        [Values(0, 1, 390, 391, 4999)] int highest, [Values("", "hole", "cut short")] string before)
+    {
+        long low = Today.ToUnixTimeMilliseconds();
+        string[] records = [.. Enumerable.Range(0, 5000).Select(index => Content(low + index))];
+        records[highest] = before switch
+        {
+            "hole" => new string('\0', 42 * 1000),
+            "cut short" => Content(low)[..22],
+            _ => "",
+        } + Content(low, Long);
+        records[2000] = Content(Long + 7, low);
+        File.WriteAllText(FilePath, string.Concat(records) + Content(low)[..30]);
+
+        using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
+
+        ElectionClock clock = memory.Recall(Today, Now);
+        Assert.That((clock.AtStart, clock.HighestToken), Is.EqualTo((Long + 7, Long)));
+        Assert.That(File.ReadAllText(FilePath), Is.EqualTo(Content(Long + 7, Long)));
+    }
+
+    [Test]
     public void Process_goes_on_where_no_file_can_be_made()
     {
         using ElectionMemory memory = ElectionMemory.Open("/proc", "billing");
@@ -199,20 +245,26 @@ public sealed class ElectionMemoryTests
     {
         using ElectionMemory memory = ElectionMemory.Open(_directory, "billing");
         using SafeHandle full = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.ReadWrite);
-        string link = Directory.GetFileSystemEntries("/proc/self/fd")
-            .Single(one => new FileInfo(one).LinkTarget == FilePath);
-        int descriptor = int.Parse(Path.GetFileName(link), CultureInfo.InvariantCulture);
+        int descriptor = Descriptor();
         Assert.That(Duplicate((int)full.DangerousGetHandle(), descriptor), Is.EqualTo(descriptor));
 
         memory.Keep(ElectionClock.Begin(Today, Now));
-        Assert.That(memory.Problem?.Message, Does.Contain("cannot be written"));
+        Assert.That(memory.Problem?.Message, Does.Contain("cannot be written").And.Contain("Free some space"));
     }
+
+    private int Descriptor() => int.Parse(
+        Path.GetFileName(Directory.GetFileSystemEntries("/proc/self/fd").Single(
+            one => new FileInfo(one).LinkTarget == FilePath)),
+        CultureInfo.InvariantCulture);
 
     [DllImport("libc", EntryPoint = "umask")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern uint SetMask(uint mask);
 
-    private static string Content(long token) => string.Create(CultureInfo.InvariantCulture, $" {token:D20} {token:D20}");
+    private static string Content(long token) => Content(token, token);
+
+    private static string Content(long atStart, long token) =>
+        string.Create(CultureInfo.InvariantCulture, $" {atStart:D20} {token:D20}");
 
     [DllImport("libc", EntryPoint = "dup2")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

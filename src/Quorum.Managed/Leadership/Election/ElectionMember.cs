@@ -37,6 +37,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
+    private volatile Action<IOException>? _reportMemory;
     private Candidacy? _candidacy;
     private TaskCompletionSource<ElectionTerm>? _wanted;
     private ElectionTerm? _term;
@@ -63,7 +64,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         _clock = memory.Recall(time.GetUtcNow(), time.Now());
         _rule = new ElectionRule(_clock, durations);
         _explainer = new ElectionExplainer(name, lease, _rule, durations, time);
-        // Write the file now, so that its memory is allocated and a later write cannot fail.
+        // Write the file now, so that a full /dev/shm cannot make a later write fail.
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
 
@@ -124,6 +125,13 @@ internal sealed class ElectionMember : IAsyncDisposable
             await lease.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    // Calls the handler now if there is a MemoryProblem. A write can fail later too, so it is also called at each step.
+    public void ReportMemoryTo(Action<IOException> handler)
+    {
+        ReportMemory(handler);
+        _reportMemory = handler;
     }
 
     // Null when this process has left the group. Fails with the reason when the connection ends.
@@ -317,9 +325,18 @@ internal sealed class ElectionMember : IAsyncDisposable
             }
 
             _explainer.Report(_candidacy?.Reports, obstacle);
+            ReportMemory(_reportMemory);
             Task tick = Task.Delay(obstacle is null ? Tick : SendTimeout, _time, cancellationToken);
             await (await Task.WhenAny(tick, heard).ConfigureAwait(false)).ConfigureAwait(false);
             heard = heard.IsCompleted ? _event.WaitAsync(cancellationToken) : heard;
+        }
+    }
+
+    private void ReportMemory(Action<IOException>? handler)
+    {
+        if (MemoryProblem is { } problem)
+        {
+            handler?.Invoke(problem);
         }
     }
 

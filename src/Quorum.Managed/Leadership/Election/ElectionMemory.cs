@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Ipc.Interop;
@@ -16,25 +14,28 @@ namespace Quorum.Managed;
 // without it.
 internal sealed class ElectionMemory : IDisposable
 {
-    // Two numbers of twenty digits, each behind a blank.
-    private const int Length = 42;
-
     private const UnixFileMode WritableByOthers = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
     private const UnixFileMode OwnMode =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     private readonly string _path;
     private readonly SafeFileHandle? _file;
+    private readonly bool _canWrite;
+    private TokenNotSavedException? _problem;
 
-    private ElectionMemory(string path, SafeFileHandle? file, string? problem)
+    // The highest numbers of all records that the file had when it was opened.
+    private SavedClock _found;
+
+    private ElectionMemory(string path, SafeFileHandle? file, TokenFileProblem? problem)
     {
         _path = path;
         _file = file;
-        Problem = problem is null ? null : Describe(problem);
+        _canWrite = problem is null;
+        _problem = problem?.For(path);
     }
 
-    // Why this process cannot save the last fencing token for the next process; null if it can.
-    public IOException? Problem { get; private set; }
+    // Why this process cannot save the last fencing token for the next process, or once could not. Thread-safe.
+    public IOException? Problem => Volatile.Read(ref _problem);
 
     public static ElectionMemory Open(string directory, string election)
     {
@@ -44,7 +45,7 @@ internal sealed class ElectionMemory : IDisposable
         using SafeFileHandle parent = opened;
         if (error != 0)
         {
-            return new ElectionMemory(path, null, $"the directory cannot be opened (errno {error})");
+            return new ElectionMemory(path, null, TokenFileProblem.NoDirectory(error));
         }
 
         SafeFileHandle file;
@@ -56,56 +57,39 @@ internal sealed class ElectionMemory : IDisposable
             }
         }
 
-        bool canWrite = error != Errno.EACCES;
-        if (!canWrite)
+        // A file that may only be read still holds a fencing token that the next one must exceed.
+        int writeError = error;
+        if (error is Errno.EACCES or Errno.EPERM or Errno.EROFS)
         {
             error = FileCalls.OpenFile(parent, name, out file, canWrite: false);
         }
 
-        if ((error == 0 ? Distrust(file) : $"it cannot be opened (errno {error})") is { } reason)
+        FileStatus status = default;
+        error = error != 0 ? error : FileCalls.Status(file, out status);
+        if ((error == 0 ? Distrust(status) : TokenFileProblem.NotOpened(error, OwnerOf(path))) is { } reason)
         {
             file.Dispose();
             return new ElectionMemory(path, null, reason);
         }
 
-        return new ElectionMemory(
-            path, file, canWrite ? null : "it belongs to root, and this process may only read it");
+        ElectionMemory memory =
+            new(path, file, writeError == 0 ? null : TokenFileProblem.ReadOnly(writeError, status.Owner));
+        memory.MergeRecords(file);
+        return memory;
     }
 
     public ElectionClock Recall(DateTimeOffset wallClock, Moment now) =>
-        Read() is { } state
-            ? ElectionClock.Continue(state.AtStart, state.HighestToken, wallClock, now)
+        _found.Merge(ReadFirst()) is { AtStart: > 0 } saved
+            ? ElectionClock.Continue(saved.AtStart, saved.HighestToken, wallClock, now)
             : ElectionClock.Begin(wallClock, now);
 
     // Other processes of this machine write here too. The one that knows more writes it again with the next message.
-    public void Keep(ElectionClock clock)
-    {
-        (long AtStart, long HighestToken) state = Read() ?? default;
-        if (_file is null || Problem is not null
-            || (state.AtStart >= clock.AtStart && state.HighestToken >= clock.HighestToken))
-        {
-            return;
-        }
-
-        long atStart = Math.Max(state.AtStart, clock.AtStart);
-        long highest = Math.Max(state.HighestToken, clock.HighestToken);
-        try
-        {
-            RandomAccess.Write(
-                _file,
-                Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $" {atStart:D20} {highest:D20}")),
-                0);
-        }
-        catch (IOException e)
-        {
-            Problem = Describe($"it cannot be written: {e.Message}");
-        }
-    }
+    public void Keep(ElectionClock clock) => Save(new SavedClock(clock.AtStart, clock.HighestToken));
 
     public void Dispose() => _file?.Dispose();
 
     // Returns null when the file is there, made by this process or by another one just now. Otherwise returns why not.
-    private static string? Create(string path)
+    private static TokenFileProblem? Create(string path)
     {
         try
         {
@@ -120,49 +104,82 @@ internal sealed class ElectionMemory : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return File.Exists(path) ? null : $"it cannot be created: {e.Message}";
+            return File.Exists(path) ? null : TokenFileProblem.NotCreated(e);
         }
     }
 
     // Why the numbers in an open file do not count; null if they do.
-    private static string? Distrust(SafeFileHandle file)
+    private static TokenFileProblem? Distrust(FileStatus status) =>
+        status.Type != FileType.Regular ? TokenFileProblem.NotRegular
+        : status.Owner != TrustedPeer.OwnUid && status.Owner != 0 ? TokenFileProblem.OfOtherUser(status.Owner)
+        : ((UnixFileMode)status.Mode & WritableByOthers) != UnixFileMode.None ? TokenFileProblem.WritableByOthers
+        : null;
+
+    private static uint? OwnerOf(string path) =>
+        FileCalls.Status(path, out FileStatus status) == 0 ? status.Owner : null;
+
+    // On .NET 11, releases up to 0.8.0 add a record for each write. This moves the highest numbers into the first
+    // record, which is all that those releases read, and then cuts off the others. It happens only once, because such a
+    // process that still runs makes the file long again with each message.
+    private void MergeRecords(SafeFileHandle file)
     {
-        int error = FileCalls.Status(file, out FileStatus status);
-        if (error != 0)
+        byte[] buffer = new byte[16 * 1024];
+        long offset = 0;
+        long length = 0;
+        int count;
+        while ((count = RandomAccess.Read(file, buffer, offset)) >= SavedClock.Length)
         {
-            return $"its owner is not known (errno {error})";
+            length = offset + count;
+
+            // A record can begin anywhere: after a hole, or after a write that a full disk has cut short.
+            int start = 0;
+            while (start <= count - SavedClock.Length)
+            {
+                SavedClock? record = SavedClock.Parse(buffer.AsSpan(start, SavedClock.Length));
+                _found = _found.Merge(record);
+                start += record is null ? 1 : SavedClock.Length;
+            }
+
+            offset += start;
         }
 
-        if (status.Type != FileType.Regular)
+        if (length > SavedClock.Length)
         {
-            return "it is not a regular file";
+            Save(_found, cutsOffOthers: true);
         }
-
-        if (status.Owner != TrustedPeer.OwnUid && status.Owner != 0)
-        {
-            return $"it belongs to uid {status.Owner}, who may have made up the numbers in it";
-        }
-
-        return ((UnixFileMode)status.Mode & WritableByOthers) == UnixFileMode.None ? null : "other users can write it";
     }
 
-    private TokenNotSavedException Describe(string problem) => new(
-        $"This process cannot save the last fencing token in {_path}: {problem}. It takes part in the "
-        + "election all the same. Remove the file when no process of the election runs on this node.");
-
-    private (long AtStart, long HighestToken)? Read()
+    // A write that fails is tried again with the next message, so a remedy needs no restart.
+    private void Save(SavedClock known, bool cutsOffOthers = false)
     {
-        Span<byte> bytes = stackalloc byte[Length];
-        return _file is not null
-            && RandomAccess.Read(_file, bytes, 0) == Length
-            && long.TryParse(bytes[1..21], CultureInfo.InvariantCulture, out long atStart)
-            && long.TryParse(bytes[22..], CultureInfo.InvariantCulture, out long highest)
-            && atStart > 0
-            && highest >= 0
-            ? (atStart, highest)
-            : null;
+        if (_file is null || !_canWrite)
+        {
+            return;
+        }
+
+        SavedClock saved = ReadFirst() ?? default;
+        try
+        {
+            if (saved.Merge(known) is var merged && merged != saved)
+            {
+                RandomAccess.Write(_file, merged.ToBytes(), 0);
+            }
+
+            if (cutsOffOthers)
+            {
+                RandomAccess.SetLength(_file, SavedClock.Length);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
+        {
+            // The last of these is how .NET reports a limit on the size of files.
+            Volatile.Write(ref _problem, _problem ?? TokenFileProblem.NotWritten(e).For(_path));
+        }
+    }
+
+    private SavedClock? ReadFirst()
+    {
+        Span<byte> bytes = stackalloc byte[SavedClock.Length];
+        return _file is null ? null : SavedClock.Parse(bytes[..RandomAccess.Read(_file, bytes, 0)]);
     }
 }
-
-// Has a type of its own, so that a log can tell it from an exception of the user's code. It is never thrown.
-internal sealed class TokenNotSavedException(string message) : IOException(message);

@@ -49,7 +49,10 @@ internal sealed class ElectionSource(
                     name, options, connector, time, pacemaker, _durations, candidacy.Reports.Fails, cancellationToken)
                     .ConfigureAwait(false);
                 candidacy.Reports.Fails(null);
-                ReportMemory(_member.MemoryProblem);
+
+                // If the file is usable now, its next problem is news.
+                Volatile.Write(ref _isMemoryReported, _isMemoryReported && _member.MemoryProblem is not null);
+                _member.ReportMemoryTo(ReportMemory);
             }
 
             if (await _member.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false) is { } term)
@@ -60,11 +63,10 @@ internal sealed class ElectionSource(
     }
 
     // Reported only once, because the election works without the file.
-    private void ReportMemory(IOException? problem)
+    private void ReportMemory(IOException problem)
     {
-        if (problem is not null && !_isMemoryReported)
+        if (!Interlocked.Exchange(ref _isMemoryReported, true))
         {
-            _isMemoryReported = true;
             UserCode.Report(options.UnobservedError, problem);
         }
     }
