@@ -67,6 +67,9 @@ internal static partial class Log
 
     [LoggerMessage(115, LogLevel.Warning, "{Notice}")]
     public static partial void OptionIgnored(this ILogger logger, string notice);
+
+    [LoggerMessage(116, LogLevel.Error, "A change could not be handled")]
+    public static partial void Unobserved(this ILogger logger, Exception error);
 }
 
 // Writes each log message as one line to standard error, without the time, because the journal adds its own. If

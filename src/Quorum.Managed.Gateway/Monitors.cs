@@ -9,7 +9,7 @@ internal sealed class Monitors : IAsyncDisposable
 {
     private readonly Stopwatch _sinceStart = Stopwatch.StartNew();
 
-    public Monitors(GatewayOptions options)
+    public Monitors(GatewayOptions options, ILogger<Monitors> logger)
     {
         MaxStaleness = options.MaxStaleness;
         Ready = Create("gateway", options.Assurance ?? QuorumAssurance.Live);
@@ -23,6 +23,7 @@ internal sealed class Monitors : IAsyncDisposable
             Assurance = assurance,
             MaxStaleness = MaxStaleness,
             LeaseMargin = options.LeaseMargin,
+            UnobservedError = logger.Unobserved,
         });
     }
 

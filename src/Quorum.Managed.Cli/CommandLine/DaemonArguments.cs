@@ -94,7 +94,9 @@ internal sealed class MonitorArguments
     public QuorumConnectionOptions Connection(ParseResult result) =>
         _daemon.Connection(result) with { ConnectTimeout = new QuorumConnectionOptions().ConnectTimeout };
 
-    public QuorumMonitor Create(ParseResult result, bool strict = false, TimeSpan? leaseMargin = null)
+    // notify: gets what the library reports beside its answers, here and in CreateElection.
+    public QuorumMonitor Create(
+        ParseResult result, Action<string> notify, bool strict = false, TimeSpan? leaseMargin = null)
     {
         QuorumMonitorOptions options = new();
         TimeSpan quarter = MaxStaleness(result) / 4;
@@ -107,6 +109,7 @@ internal sealed class MonitorArguments
             MaxStaleness = MaxStaleness(result),
             ProbeInterval = quarter < LongestProbeInterval ? quarter : LongestProbeInterval,
             RecoverySettleTime = result.GetValue(_recovery) ?? options.RecoverySettleTime,
+            UnobservedError = error => notify(Warning(error.Message)),
         };
         try
         {
@@ -121,17 +124,29 @@ internal sealed class MonitorArguments
     public bool HasLeader(ParseResult result) => result.GetValue(_leader) is not null;
 
     // Null without --leader.
-    public LeaderElection? CreateElection(ParseResult result, LeaderElectionOptions? options = null)
+    public LeaderElection? CreateElection(
+        ParseResult result, Action<string> notify, LeaderElectionOptions? options = null)
     {
+        if (result.GetValue(_leader) is not { } name)
+        {
+            return null;
+        }
+
         try
         {
-            return result.GetValue(_leader) is { } name
-                ? new LeaderElection(name, (options ?? new()) with { Connection = Connection(result) })
-                : null;
+            LeaderElection election = new(name, (options ?? new()) with
+            {
+                Connection = Connection(result),
+                UnobservedError = error => notify(Warning(error.Message)),
+            });
+            election.Status.Warned += advice => notify(Warning(advice));
+            return election;
         }
         catch (ArgumentException e)
         {
             throw new UsageException("--leader: " + e.Message);
         }
     }
+
+    private static string Warning(string text) => "warning: " + text;
 }

@@ -18,8 +18,8 @@ internal static class WaitCommand
             FirstProcess.EndOnSignals();
             bool isQuiet = result.GetValue(quiet);
             bool json = daemon.Json(result);
-            await using QuorumMonitor monitor = arguments.Create(result);
-            if (arguments.CreateElection(result) is { } election)
+            await using QuorumMonitor monitor = arguments.Create(result, host.WriteError);
+            if (arguments.CreateElection(result, host.WriteError) is { } election)
             {
                 return await LeaderWait.RunAsync(
                     host, election, monitor, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);

@@ -6,10 +6,10 @@ internal sealed class Leaders : IAsyncDisposable
     private readonly QuorumMonitor _monitor;
     private readonly LeaderElection[] _elections;
 
-    public Leaders(GatewayOptions options, Monitors monitors)
+    public Leaders(GatewayOptions options, Monitors monitors, ILogger<Leaders> logger)
     {
         _monitor = monitors.Ready;
-        LeaderElectionOptions election = new() { Connection = options.Connection };
+        LeaderElectionOptions election = new() { Connection = options.Connection, UnobservedError = logger.Unobserved };
         _elections = [.. options.Leaders.Select(name => new LeaderElection(name, election))];
     }
 

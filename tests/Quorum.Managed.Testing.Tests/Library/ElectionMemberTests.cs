@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
@@ -335,6 +337,33 @@ public sealed class ElectionMemberTests : SimulatorFixture
         using ElectionMemory memory = ElectionMemory.Open(OptionsAt(1).Connection.SharedMemoryDirectory, Name);
         Assert.That(memory.Recall(Time.GetUtcNow(), Time.Now()).HighestToken, Is.EqualTo(term.Token));
     }
+
+    // The file's descriptor is turned into one of /dev/full.
+    [Test]
+    public async Task Write_that_fails_after_the_start_is_reported()
+    {
+        ConcurrentQueue<IOException> reported = new();
+        _member.ReportMemoryTo(reported.Enqueue);
+        await LeadAsync();
+        Assert.That(reported, Is.Empty);
+
+        string name = "/" + ElectionGroups.Candidates(Name);
+        string link = Directory.GetFileSystemEntries("/proc/self/fd")
+            .Single(one => TargetOf(one).EndsWith(name, StringComparison.Ordinal));
+        using SafeHandle full = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.ReadWrite);
+        int descriptor = int.Parse(Path.GetFileName(link), CultureInfo.InvariantCulture);
+        Assert.That(Duplicate((int)full.DangerousGetHandle(), descriptor), Is.EqualTo(descriptor));
+
+        await PassUntilAsync(() => !reported.IsEmpty, "the report");
+        Assert.That(reported.First().Message, Does.Contain("cannot be written (No space left on device)"));
+
+        // Other tests close their descriptors meanwhile.
+        static string TargetOf(string link) => new FileInfo(link).LinkTarget ?? "";
+    }
+
+    [DllImport("libc", EntryPoint = "dup2")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Duplicate(int descriptor, int replaced);
 
     private static Task<CpgNotification> HearAsync(CpgConnection witness, ElectionMessageKind kind, int times = 1) =>
         Wait.ForAsync(witness.ReadNotificationsAsync(), one => Says(one, kind) && --times == 0, $"the message {kind}");
