@@ -152,7 +152,7 @@ internal sealed class StateLog(Monitors monitors, GatewayOptions options, ILogge
             }
         }
 
-        if (!_knowsCluster
+        if (!_knowsCluster && view.ConfigurationState != ConfigurationState.Lost
             && view.Parts.Any(static part => part is { Kind: ClusterPartKind.Configuration, IsMissing: false }))
         {
             _knowsCluster = true;

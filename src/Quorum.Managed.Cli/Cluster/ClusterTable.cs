@@ -154,10 +154,11 @@ internal sealed class ClusterTableCommand(
 
     public static string MissingParts(ClusterView view) => string.Join(
         ", ",
-        view.Parts.Where(static part => part.Error is not null).Select(static part => part.Kind switch
+        view.Parts.Where(static part => part.Error is not null).Select(part => part.Kind switch
         {
             ClusterPartKind.Quorum => "members",
             ClusterPartKind.Votes => "votes",
+            ClusterPartKind.Configuration when view.ConfigurationState == ConfigurationState.Lost => "the node list",
             ClusterPartKind.Configuration => "names",
             _ => "links and addresses",
         }));

@@ -57,6 +57,8 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
 
     public override string? Notice() => (options.Strict, monitor.Votes) switch
     {
+        (false, null) when monitor.IsConfigurationLost =>
+            $"the command gets no fencing token: {ConfigurationReader.RefusedReload}.",
         (true, { Nodes.Count: 2 }) =>
             "with two nodes --strict runs the command only while both are members: when one is gone, the other cannot "
             + "know whether it is alone. Fencing or a quorum device with a plain exec keeps it running.",

@@ -100,8 +100,9 @@ internal static class StatusText
             }
         }
 
-        // Late details are among the problems.
-        if (details.Missing is { IsLate: false } missing)
+        // Late details and a refused reload are among the problems.
+        if (details.Missing is { IsLate: false } missing
+            && !missing.Why.StartsWith(ConfigurationReader.RefusedReload, StringComparison.Ordinal))
         {
             yield return missing.Text;
         }

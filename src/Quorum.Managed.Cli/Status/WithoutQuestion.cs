@@ -98,6 +98,12 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
                 + (report.Details.Missing is { IsLate: true } ? " in time. Give a longer --timeout" : ""));
         }
 
+        if (view.ConfigurationState == ConfigurationState.Lost)
+        {
+            // The words may name a node that is no longer listed.
+            return NotKnown(ConfigurationReader.RefusedReload);
+        }
+
         if (IsMissed(report.Pacemaker) && view.Nodes.Any(static node => node.Name is null)
             && WordsFor(view).FirstOrDefault(word => Find(view, word).Length == 0) is { } unknown)
         {

@@ -3,15 +3,30 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// What cmap says about the cluster and its configured nodes.
+// What cmap says about the cluster and its configured nodes. ConfigurationReader says whether corosync runs with it.
 internal sealed record ClusterConfiguration(
     string? ClusterName,
     string? Transport,
     NodeId? LocalNode,
     IReadOnlyDictionary<NodeId, ConfiguredNode> Nodes,
-    ConfiguredVotes? Votes)
+    ConfiguredVotes? Votes) : IPartialResult
 {
     public const string NodeListPrefix = "nodelist.";
+    public const string OwnPosition = "nodelist.local_node_pos";
+
+    // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
+    public const int MostKeys = 65_536;
+
+    public ConfigurationState State { get; init; }
+
+    // Whether the node list says which of its nodes this one is.
+    public bool HasOwnPosition { get; private init; }
+
+    // Known even if the votes are lost.
+    public bool MayHaveDevice { get; init; }
+
+    public QuorumException? Problem =>
+        State == ConfigurationState.Lost ? ConfigurationReader.RefusedReloadError() : null;
 
     // Null unless it was asked for, because only the explanation of quorum needs it.
     public VoteSettings? Settings { get; init; }
@@ -19,20 +34,51 @@ internal sealed record ClusterConfiguration(
     // Whether corosync.conf has the messages between the nodes encrypted. Null unless it was asked for.
     public EncryptionSetting? Encryption { get; init; }
 
-    // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
-    private const int MostKeys = 65_536;
+    public static ValueTask<ClusterConfiguration> ReadAsync(
+        CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken) =>
+        detail == ConfigurationDetail.All
+            ? ReadWithSettingsAsync(connection, cancellationToken)
+            : ReadNodesAsync(connection, onlyVotes: detail == ConfigurationDetail.Votes, cancellationToken);
 
-    // onlyVotes: leaves out names, addresses and the transport, each of which takes a request.
-    public static async ValueTask<ClusterConfiguration> ReadAsync(
-        CmapConnection connection, CancellationToken cancellationToken, bool onlyVotes = false)
+    // Whether the nodes, their names and their votes are the same.
+    public bool HasSameNodes(ClusterConfiguration other) =>
+        Nodes.Count == other.Nodes.Count
+        && Nodes.All(node => other.Nodes.GetValueOrDefault(node.Key) is { } same
+            && (same.Name, same.Votes) == (node.Value.Name, node.Value.Votes))
+        && Votes?.Options == other.Votes?.Options;
+
+    // This is what a refused reload has left of the accepted configuration. The daemon's own state stays the new one.
+    public ClusterConfiguration RestoredFrom(ClusterConfiguration accepted) => accepted with
+    {
+        State = HasSameNodes(accepted) ? ConfigurationState.Whole : ConfigurationState.Remembered,
+        Settings = accepted.Settings is { } options && Settings is { } now
+            ? now with
+            {
+                TieBreaker = options.TieBreaker,
+                Algorithm = options.Algorithm,
+                HasHeuristics = options.HasHeuristics,
+            }
+            : null,
+    };
+
+    // After a refused reload, a key that is missing does not mean that corosync uses its default.
+    public ClusterConfiguration WithoutDefaults() => this with
+    {
+        Encryption = Encryption == EncryptionSetting.Default ? null : Encryption,
+        Settings = Settings is { IsAlgorithmGiven: false } ? Settings with { Algorithm = null } : Settings,
+    };
+
+    private static async ValueTask<ClusterConfiguration> ReadNodesAsync(
+        CmapConnection connection, bool onlyVotes, CancellationToken cancellationToken)
     {
         SortedDictionary<int, ConfiguredNode> byPosition = [];
         CmapValue? local = null;
+        bool hasPosition = false;
         int keys = 0;
         await foreach ((string key, CmapValue value) in
             connection.ListOnlyAsync(NodeListPrefix, CountAndFilter, cancellationToken).ConfigureAwait(false))
         {
-            if (string.Equals(key, "nodelist.local_node_pos", StringComparison.Ordinal))
+            if (string.Equals(key, OwnPosition, StringComparison.Ordinal))
             {
                 local = value;
             }
@@ -49,6 +95,8 @@ internal sealed record ClusterConfiguration(
             nodes[node.Id!.Value] = node;
         }
 
+        ConfiguredVotes? votes = await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken)
+            .ConfigureAwait(false);
         return new ClusterConfiguration(
             onlyVotes ? null : await TextAsync("totem.cluster_name").ConfigureAwait(false),
             onlyVotes ? null : await TextAsync("totem.transport").ConfigureAwait(false),
@@ -56,19 +104,28 @@ internal sealed record ClusterConfiguration(
                 ? byPosition.GetValueOrDefault((int)own)?.Id
                 : null,
             nodes,
-            await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken).ConfigureAwait(false));
+            votes)
+        {
+            HasOwnPosition = hasPosition,
+            MayHaveDevice = votes is { HasDevice: true },
+        };
 
         ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
 
-        bool CountAndFilter(string key) => ++keys > MostKeys
-            ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
-            : !onlyVotes || key.AsSpan(key.LastIndexOf('.') + 1) is "nodeid" or "quorum_votes";
+        bool CountAndFilter(string key)
+        {
+            hasPosition |= key is OwnPosition;
+            return ++keys > MostKeys
+                ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
+                : !onlyVotes || key.AsSpan(key.LastIndexOf('.') + 1) is "nodeid" or "quorum_votes";
+        }
     }
 
-    public static async ValueTask<ClusterConfiguration> ReadWithSettingsAsync(
+    private static async ValueTask<ClusterConfiguration> ReadWithSettingsAsync(
         CmapConnection connection, CancellationToken cancellationToken)
     {
-        ClusterConfiguration configuration = await ReadAsync(connection, cancellationToken).ConfigureAwait(false);
+        ClusterConfiguration configuration =
+            await ReadNodesAsync(connection, onlyVotes: false, cancellationToken).ConfigureAwait(false);
         return configuration with
         {
             Settings = await VoteSettings.ReadAsync(connection, cancellationToken).ConfigureAwait(false),
@@ -96,6 +153,18 @@ internal sealed record ClusterConfiguration(
                 ? position
                 : null;
     }
+}
+
+internal enum ConfigurationState
+{
+    // cmap shows what corosync runs with.
+    Whole = 0,
+
+    // A refused reload has deleted keys, and this is the configuration as it was read before.
+    Remembered = 1,
+
+    // A refused reload has deleted keys that were never read. Nodes can be missing, and there are no votes.
+    Lost = 2,
 }
 
 // A node of corosync.conf's node list.

@@ -67,6 +67,9 @@ public sealed record ClusterView
     // Null when the configuration is missing.
     internal EncryptionSetting? Encryption { get; init; }
 
+    // Whether a refused reload has deleted a part of the configuration.
+    internal ConfigurationState ConfigurationState { get; init; }
+
     // Members that run under another id than corosync.conf gives them. A reload changes the node list, but not the id
     // of a running corosync. Such a machine is in the view twice: as a member without a name, and as an absent node.
     internal NodeList RenumberedMembers { get; init; }

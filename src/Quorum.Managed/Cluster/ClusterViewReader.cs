@@ -18,6 +18,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
     [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "Readers may wait.")]
     private readonly SemaphoreSlim _turn = new(1, 1);
 
+    private readonly ConfigurationReader _accepted = new(ConfigurationDetail.All);
     private readonly MembershipReader _quorum;
     private readonly ServiceReader<VoteQuorumConnection> _votes;
     private readonly ServiceReader<CmapConnection> _configuration;
@@ -83,7 +84,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
         DateTimeOffset taken = _clock.GetUtcNow();
         (ServiceResult<QuorumMembership> quorum, ServiceResult<ClusterConfiguration> configuration) = await BothAsync(
             _quorum.ReadAsync(cancellationToken).AsTask(),
-            _configuration.ReadAsync(ClusterConfiguration.ReadWithSettingsAsync, cancellationToken).AsTask())
+            _configuration.ReadAsync(_accepted.ReadAsync, cancellationToken).AsTask())
             .ConfigureAwait(false);
         NodeId[] nodes =
             [.. new SortedSet<NodeId>([.. configuration.Value?.Nodes.Keys ?? [], .. quorum.Value?.Members ?? []])];
@@ -111,7 +112,9 @@ public sealed class ClusterViewReader : IAsyncDisposable
             ConfiguredVotes = configuration.Value?.Votes,
             VoteSettings = configuration.Value?.Settings,
             Encryption = configuration.Value?.Encryption,
-            RenumberedMembers = configuration.Value is { Nodes: var listed } && all.Any(IsAbsent)
+            ConfigurationState = configuration.Value?.State ?? ConfigurationState.Whole,
+            RenumberedMembers = configuration.Value is { Nodes: var listed, State: not ConfigurationState.Lost }
+                && all.Any(IsAbsent)
                 ? [.. nodes.Where(id => !listed.ContainsKey(id))]
                 : [],
             Nodes = links.Value is { IsInOurNetwork: true } found && all.Any(IsAbsent)

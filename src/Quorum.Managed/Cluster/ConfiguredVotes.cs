@@ -17,6 +17,19 @@ internal sealed record ConfiguredVotes(
     // expected_votes of corosync.conf, which replaces the sum of the nodes' votes. Normally null.
     public ulong? Expected { get; init; }
 
+    // How corosync.conf names the tie breaker's node.
+    public TieBreakerKind TieBreakerKind { get; init; }
+
+    // Whether corosync.conf has the device's votes. Otherwise they follow from those of the nodes.
+    public bool AreDeviceVotesGiven { get; init; }
+
+    // Everything but the nodes, for comparisons.
+    public (bool, ulong, bool, NodeId?, TieBreakerKind, bool, ulong?) Options =>
+        (HasDevice, DeviceVotes, AreDeviceVotesGiven, TieBreaker, TieBreakerKind, IsTwoNode, Expected);
+
+    // The sum as votequorum shows it in cmap.
+    public ulong CountedSum => AreDeviceVotesGiven ? Sum - DeviceVotes : Sum;
+
     // Whether corosync can count these votes. If not, several sides of a cut can be quorate, each with few votes.
     public bool IsCountable => MostVotes <= MostExpected;
 
@@ -43,17 +56,16 @@ internal sealed record ConfiguredVotes(
 
         Dictionary<NodeId, ulong> votes = nodes.ToDictionary(static node => node.Key, static node => node.Value.Votes);
         bool hasDevice = await TextAsync("device.model").ConfigureAwait(false) is not null;
-        ulong device = !hasDevice ? 0 : await NumberAsync("device.votes").ConfigureAwait(false)
-            ?? votes.Values.Aggregate(0UL, static (sum, one) => sum + one) - 1;
+        ulong? given = hasDevice ? await NumberAsync("device.votes").ConfigureAwait(false) : null;
+        ulong device = !hasDevice ? 0 : given ?? votes.Values.Aggregate(0UL, static (sum, one) => sum + one) - 1;
+        (TieBreakerKind kind, NodeId? tieBreaker) = await NumberAsync("auto_tie_breaker").ConfigureAwait(false) == 1
+            ? TieBreakerOf(nodes.Keys, await TextAsync("auto_tie_breaker_node").ConfigureAwait(false))
+            : default;
         return new ConfiguredVotes(
-            votes,
-            hasDevice,
-            device,
-            await NumberAsync("auto_tie_breaker").ConfigureAwait(false) == 1
-                ? TieBreakerOf(nodes.Keys, await TextAsync("auto_tie_breaker_node").ConfigureAwait(false))
-                : null,
-            await NumberAsync("two_node").ConfigureAwait(false) == 1)
+            votes, hasDevice, device, tieBreaker, await NumberAsync("two_node").ConfigureAwait(false) == 1)
         {
+            TieBreakerKind = kind,
+            AreDeviceVotesGiven = given is not null,
             Expected = await NumberAsync("expected_votes").ConfigureAwait(false),
         };
 
@@ -89,6 +101,14 @@ internal sealed record ConfiguredVotes(
             && (votes > Total - votes
                 || (votes == Total - votes && !HasDevice && TieBreaker is { } node && members.Contains(node)));
     }
+
+    // Whether deleting keys can turn these votes into the others. A node without the key has one vote.
+    public bool CanShrinkTo(ConfiguredVotes? left) => left is null
+        || (left.Nodes.All(node => Nodes.TryGetValue(node.Key, out ulong votes)
+                && (node.Value == votes || node.Value == 1))
+            && (HasDevice || !left.HasDevice)
+            && (IsTwoNode || !left.IsTwoNode)
+            && (TieBreakerKind != TieBreakerKind.None || left.TieBreakerKind == TieBreakerKind.None));
 
     // Whether no node is missing. A node without a vote counts too, because it can have a lease.
     public bool AreAll(NodeList members) => Nodes.Keys.All(members.Contains);
@@ -134,12 +154,15 @@ internal sealed record ConfiguredVotes(
     }
 
     // A list names the nodes in the order in which they are looked for, so only its first is the same for all sides.
-    private static NodeId? TieBreakerOf(IEnumerable<NodeId> nodes, string? choice) => choice?.Trim() switch
-    {
-        null or "" or "lowest" => nodes.Min(),
-        "highest" => nodes.Max(),
-        { } list => uint.TryParse(list.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out uint id)
-            ? new NodeId(id)
-            : null,
-    };
+    private static (TieBreakerKind, NodeId?) TieBreakerOf(IEnumerable<NodeId> nodes, string? choice) =>
+        choice?.Trim() switch
+        {
+            null or "" or "lowest" => (TieBreakerKind.Lowest, nodes.Min()),
+            "highest" => (TieBreakerKind.Highest, nodes.Max()),
+            { } list => (
+                TieBreakerKind.List,
+                uint.TryParse(list.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out uint id)
+                    ? new NodeId(id)
+                    : null),
+        };
 }

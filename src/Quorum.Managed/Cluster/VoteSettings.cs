@@ -29,6 +29,8 @@ internal sealed record VoteSettings
     // The algorithm of the quorum device: "ffsplit" or "lms". Null for another model than net.
     public string? Algorithm { get; init; }
 
+    public bool IsAlgorithmGiven { get; init; }
+
     // Heuristics are commands of the administrator. Whom the device votes for then depends on their result.
     public bool HasHeuristics { get; init; }
 
@@ -38,6 +40,7 @@ internal sealed record VoteSettings
         string? breaker = await TextAsync("quorum.auto_tie_breaker_node").ConfigureAwait(false);
         string? model = await TextAsync(Device + "model").ConfigureAwait(false);
         string? heuristics = await TextAsync(Device + "heuristics.mode").ConfigureAwait(false);
+        string? algorithm = model is "net" ? await TextAsync(Device + "net.algorithm").ConfigureAwait(false) : null;
         ulong? waits = await NumberAsync("wait_for_all_status").ConfigureAwait(false);
         return new VoteSettings
         {
@@ -47,9 +50,8 @@ internal sealed record VoteSettings
             Waits = waits is null ? null : waits > 0,
             TrackedVotes = (long)Math.Min(
                 await NumberAsync("ev_tracking_barrier").ConfigureAwait(false) ?? 0, uint.MaxValue),
-            Algorithm = model is "net"
-                ? await TextAsync(Device + "net.algorithm").ConfigureAwait(false) ?? "ffsplit"
-                : null,
+            Algorithm = model is "net" ? algorithm ?? "ffsplit" : null,
+            IsAlgorithmGiven = algorithm is not null,
             HasHeuristics = heuristics is not (null or "off"),
         };
 

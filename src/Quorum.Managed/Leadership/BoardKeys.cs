@@ -6,6 +6,8 @@ namespace Quorum.Managed;
 // node. corosync reports each change of either, so it is asked only then.
 internal sealed class BoardKeys(CmapConnection map, string key) : IAsyncDisposable
 {
+    private readonly ConfigurationReader _configuration = new(ConfigurationDetail.Names);
+
     public IReadOnlyDictionary<NodeId, ConfiguredNode> Nodes { get; private set; } =
         new Dictionary<NodeId, ConfiguredNode>();
 
@@ -54,5 +56,5 @@ internal sealed class BoardKeys(CmapConnection map, string key) : IAsyncDisposab
     public ValueTask DisposeAsync() => map.DisposeAsync();
 
     private async Task ReadNodesAsync(CancellationToken cancellationToken) =>
-        Nodes = (await ClusterConfiguration.ReadAsync(map, cancellationToken).ConfigureAwait(false)).Nodes;
+        Nodes = (await _configuration.ReadAsync(map, cancellationToken).ConfigureAwait(false)).Nodes;
 }

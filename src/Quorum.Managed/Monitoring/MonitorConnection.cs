@@ -79,8 +79,20 @@ internal sealed class MonitorConnection : IMonitorConnection
 
     public bool IsSimulated => _connection.Ipc.IsSimulated;
 
-    public static async ValueTask<IMonitorConnection> ConnectAsync(
-        QuorumMonitorOptions options, MonitorIdentity identity, TimeProvider time, CancellationToken cancellationToken)
+    // All connections of one monitor share what they have read of the configuration.
+    public static MonitorConnector Connector(ConfigurationReader? configuration = null)
+    {
+        ConfigurationReader shared = configuration ?? new(ConfigurationDetail.Votes);
+        return (options, identity, time, cancellationToken) =>
+            ConnectAsync(options, identity, time, shared, cancellationToken);
+    }
+
+    private static async ValueTask<IMonitorConnection> ConnectAsync(
+        QuorumMonitorOptions options,
+        MonitorIdentity identity,
+        TimeProvider time,
+        ConfigurationReader configuration,
+        CancellationToken cancellationToken)
     {
         Activity? activity = QuorumTelemetry.StartConnect(identity);
         try
@@ -98,7 +110,10 @@ internal sealed class MonitorConnection : IMonitorConnection
 
             // A cmap service that hangs may use up only a part of the time in which the daemon must answer.
             TimeSpan share = options.MaxStaleness / 4;
-            DaemonRecords records = new(limited, share > ShortestRead ? share : ShortestRead);
+            DaemonRecords records = new(limited, share > ShortestRead ? share : ShortestRead)
+            {
+                Configuration = configuration,
+            };
             return new MonitorConnection(
                 connection,
                 identity,

@@ -79,7 +79,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
         };
         ActivitySource.AddActivityListener(listener);
 
-        await using IMonitorConnection monitor = await MonitorConnection.ConnectAsync(options, identity, Time, default);
+        await using IMonitorConnection monitor = await MonitorConnection.Connector()(options, identity, Time, default);
         Assert.That(await monitor.ReadStallAsync(default), Is.Not.Null);
         Assert.That(spans.Select(static span => span.GetTagItem("server.address")), Has.Member(Nodes[1].Endpoint));
     }
@@ -242,7 +242,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
         ActivitySource.AddActivityListener(listener);
         using MonitorIdentity identity = MonitorIdentity.Take(Name);
         QuorumMonitorOptions options = new() { MaxStaleness = Wait.Bound, Connection = At(1) };
-        await using IMonitorConnection monitor = await MonitorConnection.ConnectAsync(options, identity, Time, default);
+        await using IMonitorConnection monitor = await MonitorConnection.Connector()(options, identity, Time, default);
         await monitor.TrackStartAsync(default);
         _ = await monitor.GetQuorateAsync(default);
         Assert.That(spans, Has.One.Contains("trackstart").And.None.Contains("getquorate"));

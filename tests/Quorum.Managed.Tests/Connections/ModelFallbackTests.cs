@@ -157,7 +157,7 @@ public sealed class ModelFallbackTests(bool is2x)
             Connection = Options with { Model = QuorumModel.V0 },
         };
         await using IMonitorConnection monitor =
-            await MonitorConnection.ConnectAsync(options, identity, TimeProvider.System, default);
+            await MonitorConnection.Connector()(options, identity, TimeProvider.System, default);
         Assert.That(await monitor.ReadStallAsync(default), Is.Null);
     }
 

@@ -46,6 +46,8 @@ internal sealed record VoteCount(
             { Quorate: null } => "Not known: corosync's quorum service did not answer.",
             { QuorumType: Protocol.QuorumType.Free } => "Not known: corosync has no quorum provider, so no votes count.",
             { Votes: null } => "Not known: corosync did not report the votes.",
+            { ConfigurationState: ConfigurationState.Lost } =>
+                "Not known which nodes and votes the cluster has, because corosync has refused a reload.",
             { RenumberedMembers.Count: > 0 } =>
                 "Not known which nodes are absent: members have ids that are not in the node list, so a node that is "
                 + "shown as absent may be running. A new id counts only after corosync is restarted. Either write the "

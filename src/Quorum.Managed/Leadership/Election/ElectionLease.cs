@@ -15,7 +15,8 @@ internal sealed class ElectionLease : IAsyncDisposable
     private readonly QuorumMonitor _monitor;
     private int _isDisposed;
 
-    public ElectionLease(CorosyncConnectionOptions connection, TimeProvider time)
+    public ElectionLease(
+        CorosyncConnectionOptions connection, TimeProvider time, ConfigurationReader? configuration = null)
     {
         QuorumConnectionOptions options = ServiceOptions.Of<QuorumConnectionOptions>(connection);
         _key = new Key(
@@ -24,8 +25,10 @@ internal sealed class ElectionLease : IAsyncDisposable
             MonitorClock.IsReal(time) ? null : time);
         _monitor = Monitors.Acquire(_key, () =>
         {
-            QuorumMonitor monitor =
-                new(new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options }, time);
+            QuorumMonitor monitor = new(
+                new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options },
+                time,
+                MonitorConnection.Connector(configuration));
             monitor.Start();
             return monitor;
         });
@@ -56,6 +59,11 @@ internal sealed class ElectionLease : IAsyncDisposable
     {
         get
         {
+            if (_monitor.IsConfigurationLost)
+            {
+                return ConfigurationReader.RefusedReloadError("This process cannot lead: ");
+            }
+
             if (_monitor.Votes is { IsTwoNode: true, Nodes.Count: 1 })
             {
                 return Refuse(

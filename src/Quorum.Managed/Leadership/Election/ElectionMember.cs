@@ -106,7 +106,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         // Not before corosync has admitted this process, because the lease's monitor makes attempts of its own. And not
         // after the join, which waits while corosync forms a ring: the monitor learns then what it need not wait for
         // later.
-        ElectionLease lease = new(options.Connection, time);
+        ElectionLease lease = new(options.Connection, time, connector.Configuration);
         try
         {
             await connector.JoinAsync(group, ElectionGroups.Candidates(name), report, cancellationToken)

@@ -9,6 +9,8 @@ internal sealed class NamesFollower(
     QuorumMonitorOptions options, TimeProvider time, Action<ServiceReading> onRead)
     : ServiceFollower<CmapConnection, CmapChange>(ClusterPartKind.Configuration, options, time, onRead)
 {
+    private readonly ConfigurationReader _configuration = new(ConfigurationDetail.Names);
+
     // A reload of corosync.conf changes one key after the other.
     protected override TimeSpan Quiet => TimeSpan.FromMilliseconds(100);
 
@@ -29,7 +31,7 @@ internal sealed class NamesFollower(
         CmapConnection connection, DateTimeOffset now, CancellationToken cancellationToken)
     {
         ClusterConfiguration configuration =
-            await ClusterConfiguration.ReadAsync(connection, cancellationToken).ConfigureAwait(false);
+            await _configuration.ReadAsync(connection, cancellationToken).ConfigureAwait(false);
         SortedDictionary<NodeId, string> names = [];
         foreach ((NodeId id, ConfiguredNode node) in configuration.Nodes)
         {

@@ -1,0 +1,101 @@
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// Reads the configuration that corosync runs with, which is not always what cmap shows: corosync deletes the keys that
+// a new corosync.conf lacks even if it then refuses the file (protocol-docs/cmap.md, "A refused reload"). So this
+// remembers the last accepted configuration, also from one connection to the next. Everything that reads the node list
+// or the quorum section does it here.
+internal sealed class ConfigurationReader(ConfigurationDetail detail)
+{
+    // The reason and the remedy, without a full stop.
+    public const string RefusedReload =
+        "corosync has refused a reload, and the configuration that it still shows does not match the running cluster. "
+        + "Its log says why. Correct or restore corosync.conf on all nodes, and run 'corosync-cfgtool -R' again";
+
+    // A reload takes one step of the daemon, so it rarely falls into two readings in a row.
+    private const int MostAttempts = 3;
+
+    private volatile ClusterConfiguration? _accepted;
+
+    public static QuorumException RefusedReloadError(string consequence = "") =>
+        new(CorosyncError.NotSupported, 0, IpcStage.Request, $"{consequence}{RefusedReload}.");
+
+    // Throws QuorumException if this attempt failed.
+    public async ValueTask<ClusterConfiguration> ReadAsync(CmapConnection cmap, CancellationToken cancellationToken)
+    {
+        for (int attempt = 0; attempt < MostAttempts; attempt++)
+        {
+            ClusterConfiguration shown =
+                await ClusterConfiguration.ReadAsync(cmap, detail, cancellationToken).ConfigureAwait(false);
+
+            // Each refusal that deletes keys also deletes this node's position. So an idle reader asks nothing more.
+            if (shown.HasOwnPosition && _accepted?.HasSameNodes(shown) == true)
+            {
+                return _accepted = shown;
+            }
+
+            bool hasFailed = await cmap.GetAsync("config.reload_status", cancellationToken).ConfigureAwait(false)
+                is { } status && ConfiguredVotes.NumberOf(status) != (ulong)CorosyncError.Ok;
+            bool hasPosition =
+                await cmap.GetAsync(ClusterConfiguration.OwnPosition, cancellationToken).ConfigureAwait(false) is not null;
+
+            // Otherwise a reload has come between the first key and the last.
+            if (hasPosition == shown.HasOwnPosition)
+            {
+                return hasFailed && !hasPosition
+                    ? await AfterRefusalAsync(cmap, shown, cancellationToken).ConfigureAwait(false)
+                    : _accepted = shown;
+            }
+        }
+
+        throw new QuorumException(
+            CorosyncError.TryAgain, 0, IpcStage.Request, "corosync kept reloading its configuration while it was read.");
+    }
+
+    private async ValueTask<ClusterConfiguration> AfterRefusalAsync(
+        CmapConnection cmap, ClusterConfiguration left, CancellationToken cancellationToken)
+    {
+        ClusterConfiguration? known = _accepted;
+        if (detail == ConfigurationDetail.Names)
+        {
+            // Nothing is decided by a name.
+            return known is null ? left : left.RestoredFrom(known);
+        }
+
+        // corosync can have accepted another file since the last reading, just before it refused this one.
+        RunningVotes running = await RunningVotes.ReadAsync(cmap, cancellationToken).ConfigureAwait(false);
+        known = known?.Votes is { } votes && votes.CanShrinkTo(left.Votes) && !running.Exceed(votes) ? known : null;
+        if ((known is null || !running.Match(known.Votes!))
+            && left.Votes is { } rest
+            && running.Match(rest)
+            && await RunningNodes.AreAmongAsync(cmap, rest, cancellationToken).ConfigureAwait(false))
+        {
+            return _accepted = left.WithoutDefaults();
+        }
+
+        // An operator's expected votes do not match, and do not change the configuration either.
+        return known is not null
+            ? left.RestoredFrom(known)
+            : left.WithoutDefaults() with
+            {
+                Votes = null,
+                State = ConfigurationState.Lost,
+                MayHaveDevice = running.HasDevice || left.MayHaveDevice,
+            };
+    }
+}
+
+// How much of the configuration is read. Each value takes a request.
+internal enum ConfigurationDetail
+{
+    // Without names, addresses and the transport.
+    Votes,
+
+    // For display only: after a refused reload, nodes can be missing. The connection may have trackers.
+    Names,
+
+    // With the options that an explanation of quorum needs.
+    All,
+}

@@ -1,0 +1,88 @@
+using System.Globalization;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// What votequorum shows in cmap of the configuration that it runs with. A refused reload leaves these keys alone, so
+// they show whether it has deleted others: protocol-docs/cmap.md, "A refused reload". Expected: the sum of the
+// configured votes, unless expected_votes or an operator has replaced it.
+internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerKind TieBreaker, bool HasDevice)
+{
+    public static async ValueTask<RunningVotes> ReadAsync(CmapConnection cmap, CancellationToken cancellationToken)
+    {
+        return new RunningVotes(
+            await NumberAsync("ev_barrier").ConfigureAwait(false),
+            await NumberAsync("two_node").ConfigureAwait(false) == 1,
+            (TieBreakerKind)Math.Min(await NumberAsync("atb_type").ConfigureAwait(false) ?? 0, int.MaxValue),
+            await NumberAsync("qdevice_can_operate").ConfigureAwait(false) is not null);
+
+        ValueTask<ulong?> NumberAsync(string key) =>
+            ConfiguredVotes.ReadNumberAsync(cmap, "runtime.votequorum." + key, cancellationToken);
+    }
+
+    // Whether these votes have everything that votequorum uses. It turns off some options that contradict each other,
+    // so they may have more. Without votequorum there is nothing to compare.
+    public bool Match(ConfiguredVotes votes) =>
+        (Expected is null || Expected == votes.CountedSum)
+        && (!IsTwoNode || votes.IsTwoNode)
+        && (!HasDevice || votes.HasDevice)
+        && (TieBreaker == TieBreakerKind.None || TieBreaker == votes.TieBreakerKind);
+
+    // Whether the running cluster has grown beyond these votes.
+    public bool Exceed(ConfiguredVotes votes) =>
+        Expected > Math.Max(votes.CountedSum, (votes.Expected + votes.DeviceVotes) ?? 0);
+}
+
+// The numbers are those of runtime.votequorum.atb_type.
+internal enum TieBreakerKind
+{
+    None = 0,
+    Lowest = 1,
+    Highest = 2,
+    List = 3,
+}
+
+// The nodes that the running daemon knows. The expected votes alone do not show that one is missing from the node list,
+// because it may have no vote, or an operator may have lowered them.
+internal static class RunningNodes
+{
+    // Whether the node list has all of them. knet knows exactly the configured nodes. Where it cannot be asked, each
+    // node counts that has ever been a member, even if an accepted reload has removed it since.
+    public static async ValueTask<bool> AreAmongAsync(
+        CmapConnection cmap, ConfiguredVotes votes, CancellationToken cancellationToken)
+    {
+        HashSet<NodeId> nodes = [];
+        if (await cmap.CanListStatisticsAsync(cancellationToken).ConfigureAwait(false))
+        {
+            await cmap.SwitchToAsync(CmapMap.Statistics, CallMode.Awaiting(cancellationToken)).ConfigureAwait(false);
+            await AddAsync("stats.knet.node").ConfigureAwait(false);
+            await cmap.SwitchToAsync(CmapMap.Configuration, CallMode.Awaiting(cancellationToken)).ConfigureAwait(false);
+        }
+
+        if (nodes.Count == 0)
+        {
+            await AddAsync("runtime.members.").ConfigureAwait(false);
+        }
+
+        return nodes.All(votes.Nodes.ContainsKey);
+
+        // The keys are PREFIX, the node's id, a dot and more.
+        async Task AddAsync(string prefix)
+        {
+            int keys = 0;
+            await foreach (CmapKey key in cmap.ListKeysAsync(prefix, cancellationToken).ConfigureAwait(false))
+            {
+                if (++keys > ClusterConfiguration.MostKeys)
+                {
+                    throw QuorumErrors.TooManyKeys(prefix, ClusterConfiguration.MostKeys);
+                }
+
+                if (key.Name.StartsWith(prefix, StringComparison.Ordinal) && uint.TryParse(
+                    key.Name[prefix.Length..].Split('.')[0], NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
+                {
+                    _ = nodes.Add(new NodeId(id));
+                }
+            }
+        }
+    }
+}
