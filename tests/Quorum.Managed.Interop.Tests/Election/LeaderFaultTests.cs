@@ -14,7 +14,7 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// <para>QUORUM_LEADER_FAULTS is the number of random faults, QUORUM_LEADER_KIND a part of the names of those to take, and
 /// QUORUM_SEED repeats a run. Without them there are three faults. QUORUM_LEADER_CLUSTERS is the number of clusters
 /// that share the faults and run at once. The run prints for how long nobody wrote; with QUORUM_RECORD=1 it plays the
-/// faults of docs/leader.md, and renews the table there.</para>
+/// faults of "An elected leader" in tests/results.md, and renews the table there.</para>
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
 /// in the middle of a fault. QUORUM_LEADER_TOKEN is the <c>token</c> of corosync.conf, in milliseconds.
 /// QUORUM_LEADER_NODES is the size of the cluster. QUORUM_LEADER_DURATIONS has the lease durations that the processes
@@ -24,7 +24,7 @@ namespace Quorum.Managed.Interop.Tests.Election;
 [NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
 public sealed class LeaderFaultTests : CorosyncFixture
 {
-    private const string RecordStart = "Three nodes, corosync's default timing, ";
+    private const string RecordSection = "\n## An elected leader\n";
 
     // A leader writes every 20 ms.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(0.7);
@@ -76,7 +76,7 @@ public sealed class LeaderFaultTests : CorosyncFixture
         IEnumerable<LeaderFault> Choose(LeaderFault[] all, Random random)
         {
             LeaderFault[] kinds = Array.FindAll(
-                all, one => one.Name.Contains(kind, StringComparison.Ordinal) && (one.IsInManual || !Records));
+                all, one => one.Name.Contains(kind, StringComparison.Ordinal) && (one.IsRecorded || !Records));
             Assert.That(kinds, Is.Not.Empty, "QUORUM_LEADER_KIND names no fault.");
             return number > 0
                 ? Shuffle(kinds, random).Take((number + clusters - 1) / clusters)
@@ -266,14 +266,17 @@ public sealed class LeaderFaultTests : CorosyncFixture
 
     private void Record()
     {
-        string page = Path.Combine(Repository.Root, "docs/leader.md");
+        string page = Path.Combine(Repository.Root, "tests/results.md");
         string text = File.ReadAllText(page);
-        int start = text.IndexOf(RecordStart, StringComparison.Ordinal);
+        int section = text.IndexOf(RecordSection, StringComparison.Ordinal);
+        int start = text.IndexOf("\nVersion ", section, StringComparison.Ordinal);
         int end = text.IndexOf("\n\n", text.IndexOf("\n|", start, StringComparison.Ordinal), StringComparison.Ordinal);
+        string version = typeof(LeaderElection).Assembly.GetName().Version!.ToString(3);
+        int faults = _pauses.Values.Sum(static kind => kind.Seconds.Count);
         File.WriteAllText(page, string.Create(
             CultureInfo.InvariantCulture,
-            $"{text[..start]}{RecordStart}{_pauses.Values.Sum(static kind => kind.Seconds.Count)} random faults "
-            + $"on {Environment.ProcessorCount} processors ([how](../tests/README.md#long-runs)). There were never two "
-            + $"leaders, and tokens only grew.\n\n{Table().TrimEnd()}{text[end..]}"));
+            $"{text[..start]}\nVersion {version}. Three nodes, corosync's default timing, {faults} random faults "
+            + $"on {Environment.ProcessorCount} processors. There were never two leaders, and tokens only grew.\n\n"
+            + $"{Table().TrimEnd()}{text[end..]}"));
     }
 }

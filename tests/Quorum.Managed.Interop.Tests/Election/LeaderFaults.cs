@@ -19,25 +19,25 @@ internal sealed class LeaderFaults(CorosyncCluster cluster, Candidates candidate
     public LeaderFault[] All =>
     [
         new("the program gets SIGTERM, as in a deployment", ProcessFault, leader =>
-            candidates.ReplaceAsync(leader, NodeProcess.Terminate)) { IsInShortRun = true, IsInManual = true },
+            candidates.ReplaceAsync(leader, NodeProcess.Terminate)) { IsInShortRun = true, IsRecorded = true },
         new("its process is killed or crashes", ProcessFault, leader =>
             candidates.ReplaceAsync(leader, NodeProcess.Kill, ClockError)),
         new("its process hangs", ProcessFault, Now(candidates.Pause), Now(candidates.Resume))
         {
             IsInShortRun = true,
-            IsInManual = true,
+            IsRecorded = true,
         },
         new("its thread pool is starved", StarvedPool, Now(candidates.Starve)),
         new("all processes are replaced at once, with other clocks", ProcessFault, _ => Task.WhenAll(
             cluster.Nodes.Select(node => candidates.ReplaceAsync(node.Id, NodeProcess.Kill, ClockError)))),
         new("corosync on its node shuts down cleanly", NodeFault, cluster.StopAsync, cluster.StartNodeAsync),
-        new("its node dies", NodeFault, cluster.KillAsync, cluster.StartNodeAsync) { IsInManual = true },
+        new("its node dies", NodeFault, cluster.KillAsync, cluster.StartNodeAsync) { IsRecorded = true },
         new("its node dies when the other processes have just been replaced", NodeFault, DieInDeploymentAsync,
-            cluster.StartNodeAsync) { IsInManual = true },
+            cluster.StartNodeAsync) { IsRecorded = true },
         new("its node dies and comes back at once", NodeFault, RestartAsync),
         new("its node dies and comes back when it is excluded", NodeFault, ReturnAsync),
         new("its node hangs", NodeFault, cluster.PauseAsync, cluster.ContinueAsync),
-        new("its node is cut off", NodeFault, CutOffAsync, HealAsync) { IsInShortRun = true, IsInManual = true },
+        new("its node is cut off", NodeFault, CutOffAsync, HealAsync) { IsInShortRun = true, IsRecorded = true },
         new("what its node sends is lost", NodeFault, cluster.CutSendingAsync, HealAsync),
         new("what is sent to its node is lost", NodeFault, cluster.CutReceivingAsync, HealAsync),
         new("another node dies", NodeFault, OnAnother(cluster.KillAsync), OnAnother(cluster.StartNodeAsync)),
@@ -95,6 +95,6 @@ internal sealed record LeaderFault(
     /// <summary>Whether a run of few faults has it.</summary>
     public bool IsInShortRun { get; init; }
 
-    /// <summary>Whether the table of docs/leader.md has it.</summary>
-    public bool IsInManual { get; init; }
+    /// <summary>Whether the table of tests/results.md has it.</summary>
+    public bool IsRecorded { get; init; }
 }
