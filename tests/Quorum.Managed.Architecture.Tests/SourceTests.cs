@@ -19,7 +19,6 @@ public sealed partial class SourceTests
     // Work that the pages show. These files are no tests.
     private static readonly string[] Shown =
     [
-        "tests/Quorum.Managed.Hosting.Tests/Pages/MonitorPages.cs",
         "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs",
         "tests/Quorum.Managed.Hosting.Tests/Pages/Writer.cs",
     ];
