@@ -77,8 +77,8 @@ internal sealed class Page(PairedContext context)
     [
         (Location, "loop", Loop),
         (Location, "client", Client),
-        (Location, "leases", [.. LeaseMeasure.Titles]),
-        (Location, "libquorum", Libquorum),
+        (Appendix, "leases", [.. LeaseMeasure.Titles]),
+        (Appendix, "libquorum", Libquorum),
         (Appendix, "more", More),
         (Appendix, "many", Many),
     ];
