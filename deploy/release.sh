@@ -13,6 +13,9 @@
 # empty, and neither a mount point nor the current folder. It gets its files only when all are ready. Publishes nothing,
 # and prints what is left to do.
 #
+# Run it twice: before and after the commit that puts the version into deploy/released.txt. The first run is a trial,
+# and prints the commands for that commit. The second makes the files to publish, and prints the commands for the tag.
+#
 # What a release offers is promised. If src/*/PublicAPI.Unshipped.txt have entries, the script moves them to
 # PublicAPI.Shipped.txt and stops, so that you can read the change and commit it. A pre-release promises nothing.
 #
@@ -46,7 +49,7 @@ done
 [[ -z $(git status --porcelain) ]] || fail "the checkout has changes: commit or remove them (git status)"
 deploy/check-version.sh "$version" || fail "this version is taken"
 grep -qE "^## ${version//./\\.}( |\$)" CHANGELOG.md ||
-    fail "CHANGELOG.md has no section '## $version': write it there, or rename '## Unreleased', and commit that"
+    fail "CHANGELOG.md has no section '## $version': write it there as '## $version (unreleased)', and commit that"
 deploy/check-runtime.sh || fail "no release is made with this SDK"
 if [[ $version != *-* ]]; then
     for new in src/*/PublicAPI.Unshipped.txt; do
@@ -183,14 +186,23 @@ ready=$staged staged=''
 mv --no-target-directory "$ready" "$target" ||
     fail "the files are complete, but cannot take the place of $target. They are in $ready"
 echo "$target: $(wc -l <"$target/SHA256SUMS") files of $version, from $commit. Two builds gave the same bytes."
-echo "Before you publish them, check that ordinary programs cost no more than with the previous release:"
-echo "    sudo benchmarks/costs/run.py"
-echo "Then tag the commit:"
+# The packages link to the changelog of their tag, so the tagged commit must be one that no longer says "unreleased".
+record="$version $(git rev-parse HEAD:src)"
+if ! grep -qxF "$record" deploy/released.txt; then
+    echo "This was a trial, because $version is not on record yet. Do not hand these files to anybody."
+    echo "Check that ordinary programs cost no more than with the previous release:"
+    echo "    sudo benchmarks/costs/run.py"
+    echo "Then put the version on record, so that no other sources get it:"
+    echo "    echo '$record' >>deploy/released.txt"
+    echo "    sed -i 's/^## $version (unreleased)/## $version ($(date -u +%F))/' CHANGELOG.md"
+    echo "    git commit -m 'Record $version' CHANGELOG.md deploy/released.txt"
+    echo "Then remove $target, and run this script again."
+    exit
+fi
+echo "Tag the commit:"
 echo "    git tag -a v$version -m $version $commit"
 if [[ -n $url ]]; then
     echo "    git push $url.git v$version"
 else
     echo "Directory.Build.props has no QuorumRepositoryUrl, so the packages link to no pages."
 fi
-echo "And put it on record, so that no other sources get this version:"
-echo "    echo '$version $(git -C "$work/source" rev-parse HEAD:src)' >>deploy/released.txt"

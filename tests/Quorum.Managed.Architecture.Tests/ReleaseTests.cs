@@ -20,21 +20,32 @@ public sealed class ReleaseTests
 
     private string _folder = null!;
     private string _source = null!;
+    private string _trialOutput = null!;
     private string _output = null!;
 
     private string Release => Path.Combine(_folder, "release");
 
-    // The last commit is copied first: the checkout of a developer may have changes.
+    // The last commit is copied first: the checkout of a developer may have changes. Then come a trial, the commands
+    // that the trial prints, and the release.
     [OneTimeSetUp]
     public async Task MakeRelease()
     {
         _folder = Directory.CreateTempSubdirectory("quorum-release-").FullName;
         _source = Path.Combine(_folder, "source");
         await RunAsync("git", "clone", "--quiet", Repository.Root, _source);
-        await File.AppendAllTextAsync(Path.Combine(_source, "CHANGELOG.md"), $"\n## {Version}\n");
+        await File.AppendAllTextAsync(Path.Combine(_source, "CHANGELOG.md"), $"\n## {Version} (unreleased)\n");
         // The record is that of an older .NET SDK, as it is a month after each commit.
         await ChangeRecordAsync(_source, "Microsoft.NET.ILLink.Tasks");
-        _output = await RunAsync(
+        await RunAsync("git", "-C", _source, "config", "user.name", "test");
+        await RunAsync("git", "-C", _source, "config", "user.email", "test@example.com");
+        _trialOutput = await ReleaseAsync();
+        IEnumerable<string> recording = _trialOutput.Split("put the version on record")[1].Split('\n')
+            .Where(static line => line.StartsWith("    ", StringComparison.Ordinal));
+        await RunAsync("env", "-C", _source, "sh", "-ec", string.Join('\n', recording));
+        Directory.Delete(Release, recursive: true);
+        _output = await ReleaseAsync();
+
+        Task<string> ReleaseAsync() => RunAsync(
             "env", $"QUORUM_REPOSITORY_URL={Url}",
             "bash", Path.Combine(_source, "deploy/release.sh"), Version, Release, Id);
     }
@@ -120,6 +131,28 @@ public sealed class ReleaseTests
     }
 
     [Test]
+    public void Version_is_not_tagged_before_it_is_on_record_and_is_not_recorded_twice()
+    {
+        Assert.That(_trialOutput, Does.Contain("This was a trial").And.Not.Contain("git tag"));
+        Assert.That(_output, Does.Not.Contain("released.txt"));
+    }
+
+    [Test]
+    public async Task Commands_of_the_trial_date_the_version_and_keep_other_sources_from_getting_it()
+    {
+        string source = Path.Combine(_folder, "changed");
+        await RunAsync("git", "clone", "--quiet", _source, source);
+        Assert.That(
+            await File.ReadAllLinesAsync(Path.Combine(source, "CHANGELOG.md")),
+            Has.One.Match($@"^## {Version} \(\d{{4}}-\d\d-\d\d\)$"));
+        await File.AppendAllTextAsync(Path.Combine(source, "src", Id, "README.md"), "One more line.\n");
+        await CommitAsync(source);
+        CommandResult result = await TryAsync(Path.Combine(source, "deploy/check-version.sh"), Version);
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+        Assert.That(result.Error, Does.Contain($"{Version} was released with other sources"));
+    }
+
+    [Test]
     public async Task Checksums_are_right()
     {
         string output = await RunAsync("bash", "-c", $"cd '{Release}' && sha256sum --check SHA256SUMS");
@@ -166,6 +199,8 @@ public sealed class ReleaseTests
     {
         string source = Path.Combine(_folder, "stale");
         await RunAsync("git", "clone", "--quiet", _source, source);
+        // Otherwise the change of src would be refused first.
+        await File.WriteAllTextAsync(Path.Combine(source, "deploy/released.txt"), "");
         await ChangeRecordAsync(source, "Meziantou.Analyzer");
         CommandResult result = await TryAsync(
             "bash", Path.Combine(source, "deploy/release.sh"), Version, Path.Combine(_folder, "of-stale"), Id);
