@@ -123,7 +123,7 @@ internal sealed class MonitorConnection : IMonitorConnection
         QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
         using QuorumConnection connection = await QuorumConnection.ConnectAsync(
-            options with { Model = QuorumModel.V1, FallBackToV0 = true },
+            options with { Model = QuorumModel.V1, FallBackToV0 = true, CallbacksV0 = null },
             cancellationToken).ConfigureAwait(false);
         return connection.Model == QuorumModel.V1;
     }
