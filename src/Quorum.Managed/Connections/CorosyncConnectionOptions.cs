@@ -132,11 +132,18 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// <see cref="QuorumConnection.Connect"/> does not. If cmap cannot be reached, connecting fails in both cases,
     /// because a 2.x cannot be distinguished from a newer daemon.
     /// </summary>
+    /// <remarks>
+    /// After a fallback, <see cref="QuorumCallbacks.QuorumChanged"/> is still called, unless <see cref="CallbacksV0"/>
+    /// is set. Its ring id has the sequence number, and node 0. <see cref="QuorumCallbacks.NodeListChanged"/> is never
+    /// called. <see cref="QuorumConnection.ReadNotificationsAsync"/> gives only <see cref="QuorumChangedV0"/>, so a
+    /// reader must handle that type too.
+    /// </remarks>
     public bool? FallBackToV0 { get; init; }
 
     /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls with model V1. Defaults to <see langword="null"/>. Not
-    /// needed to read notifications otherwise.
+    /// What <see cref="CorosyncConnection.Dispatch"/> calls with model V1, and after <see cref="FallBackToV0"/>.
+    /// Defaults to <see langword="null"/>. Not needed to read notifications otherwise. A <see cref="QuorumMonitor"/>
+    /// calls no callbacks.
     /// </summary>
     public QuorumCallbacks? Callbacks { get; init; }
 

@@ -15,7 +15,7 @@ public abstract class AllocationFixture : QuorumConnectionFixture
     // Rounds are short. On a busy machine the runner can allocate in all of them for a while. Only a failure takes long.
     private protected static readonly TimeSpan Time = TimeSpan.FromMinutes(1);
 
-    private protected QuorumConnection Connection { get; private set; } = null!;
+    private protected QuorumConnection Connection { get; set; } = null!;
 
     private protected RawPeer Peer { get; private set; } = null!;
 

@@ -92,6 +92,28 @@ public class AllocationTests : AllocationFixture
     }
 
     [Test]
+    public void Dispatch_after_a_fallback_allocates_nothing()
+    {
+        using RawOldDaemon old = new(is2x: false);
+        Connection = QuorumConnection.Connect(Options with
+        {
+            Endpoint = QuorumEndpoint.Path(old.Path),
+            AssumeModelV1 = true,
+            FallBackToV0 = true,
+            Callbacks = new() { QuorumChanged = (_, _) => _called++ },
+        });
+        Connection.TrackStart(TrackFlags.Changes);
+        _called = 0;
+        long least = Least(() =>
+        {
+            old.Say(quorate: false, 12, 3);
+            return OnThisThread(() => Connection.Dispatch(DispatchFlags.All), 1);
+        });
+        Assert.That(_called, Is.Positive);
+        Assert.That(least, Is.Zero);
+    }
+
+    [Test]
     public async Task Dispatch_with_nothing_to_do_allocates_nothing()
     {
         await ConnectOneAsync(Options with { Callbacks = new() });

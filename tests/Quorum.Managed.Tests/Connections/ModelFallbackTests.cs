@@ -79,6 +79,35 @@ public sealed class ModelFallbackTests(bool is2x)
     }
 
     [Test]
+    public void Callback_of_v1_after_a_fallback_hears_that_quorum_is_lost(
+        [Values(DispatchFlags.One, DispatchFlags.OneNonBlocking, DispatchFlags.All)] DispatchFlags flags)
+    {
+        List<string> heard = [];
+        using QuorumConnection connection =
+            QuorumConnection.Connect(Options with { FallBackToV0 = true, Callbacks = Recording(heard) });
+        connection.TrackStart(TrackFlags.Changes);
+        _ = connection.Dispatch(flags);
+        _daemon.Say(quorate: false, 12, 3);
+        _ = connection.Dispatch(flags);
+        Assert.That(heard, Is.EqualTo(new[] { "True 0.8 [1 2 3]", "False 0.c [3]" }));
+    }
+
+    [Test]
+    public void Callback_of_v0_after_a_fallback_is_the_only_one_that_is_called()
+    {
+        List<string> heard = [];
+        using QuorumConnection connection = QuorumConnection.Connect(Options with
+        {
+            FallBackToV0 = true,
+            Callbacks = Recording(heard),
+            CallbacksV0 = new() { QuorumChanged = (_, _) => heard.Add("V0") },
+        });
+        connection.TrackStart(TrackFlags.Changes);
+        _ = connection.Dispatch(DispatchFlags.One);
+        Assert.That(heard, Is.EqualTo(new[] { "V0" }));
+    }
+
+    [Test]
     public async Task Monitor_follows_a_daemon_that_has_only_model_V0()
     {
         await using QuorumMonitor monitor = new(MonitorOptions);
@@ -148,13 +177,14 @@ public sealed class ModelFallbackTests(bool is2x)
     }
 
     [Test]
-    public async Task Monitor_of_model_V0_learns_that_such_a_daemon_keeps_no_record_of_stalls()
+    public async Task Monitor_of_model_V0_learns_that_such_a_daemon_keeps_no_record_of_stalls(
+        [Values] bool hasCallbacks)
     {
         using MonitorIdentity identity = MonitorIdentity.Take("old");
         QuorumMonitorOptions options = new()
         {
             MaxStaleness = Wait.Bound,
-            Connection = Options with { Model = QuorumModel.V0 },
+            Connection = Options with { Model = QuorumModel.V0, CallbacksV0 = hasCallbacks ? new() : null },
         };
         await using IMonitorConnection monitor =
             await MonitorConnection.ConnectAsync(options, identity, TimeProvider.System, default);
@@ -172,6 +202,12 @@ public sealed class ModelFallbackTests(bool is2x)
     {
         Connection = Options,
         RecoverySettleTime = TimeSpan.FromMilliseconds(1),
+    };
+
+    private static QuorumCallbacks Recording(List<string> heard) => new()
+    {
+        QuorumChanged = (_, now) => heard.Add($"{now.Quorate} {now.RingId} {NodeList.Create(now.Members)}"),
+        NodeListChanged = (_, _) => heard.Add("node list"),
     };
 
     private static async Task<QuorumSnapshot> WaitAsync(QuorumMonitor monitor, Predicate<QuorumSnapshot> condition)
