@@ -93,6 +93,9 @@ public static class Errno
     /// <summary>Operation not supported.</summary>
     public const int ENOTSUP = 95;
 
+    /// <summary>Address already in use.</summary>
+    public const int EADDRINUSE = 98;
+
     /// <summary>Connection reset by peer.</summary>
     public const int ECONNRESET = 104;
 

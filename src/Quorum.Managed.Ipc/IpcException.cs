@@ -48,6 +48,14 @@ public class IpcException : Exception
     // Whether the cause is probably a single file that was mounted, instead of its directory.
     internal bool IsMountingMistake { get; init; }
 
+    // Whether a security module or a sandbox has refused the connection.
+    internal bool IsBlocked { get; init; }
+
+    // Whether nobody was found at the address, for no known reason. The remedy is then only a guess, and a caller that
+    // knows that corosync runs has a better one.
+    internal bool IsAbsent =>
+        Stage == IpcStage.Connect && Errno is Ipc.Errno.ECONNREFUSED or Ipc.Errno.ENOENT && !IsMountingMistake;
+
     /// <summary>
     /// What to do about the failure; <see langword="null"/> when that is unknown. <see cref="Exception.Message"/> ends
     /// with it.

@@ -52,7 +52,7 @@ public class QuorumException : Exception
 /// </summary>
 /// <remarks>
 /// The message names what was tried and what to do; <see cref="QuorumException.Stage"/> how far it got.
-/// See docs/errors.md for all cases.
+/// See docs/errors.md, and for a daemon without model V1 docs/compatibility.md.
 /// </remarks>
 public sealed class QuorumConnectException : QuorumException
 {
@@ -70,11 +70,12 @@ public sealed class QuorumConnectException : QuorumException
 
     /// <summary>
     /// Whether a later attempt can succeed although nothing is changed here. This includes a daemon that is not running
-    /// now.
+    /// now, but not one that has answered and whose sockets are in another network namespace.
     /// </summary>
     public override bool IsTransient =>
         base.IsTransient
-            || Errno is Ipc.Errno.ECONNREFUSED or Ipc.Errno.ECONNRESET or Ipc.Errno.EPIPE or Ipc.Errno.ENOTCONN
+            || Errno is Ipc.Errno.ECONNRESET or Ipc.Errno.EPIPE or Ipc.Errno.ENOTCONN or Ipc.Errno.EADDRINUSE
+            || (Stage != IpcStage.Map && Errno == Ipc.Errno.ECONNREFUSED)
             || (Stage == IpcStage.Connect && Errno == Ipc.Errno.ENOENT);
 }
 

@@ -86,6 +86,27 @@ public class SocketHandshakeTests() : RawDaemonFixture(IpcConnectionType.Socket)
     }
 
     [Test]
+    public void Connect_whose_socket_name_is_taken_tries_again([Values("-response", "-event")] string suffix)
+    {
+        using Socket squatter = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        RawPeer? second = null;
+        (IpcConnection connection, RawPeer first) = Connect(answer: peer =>
+        {
+            RawDatagrams made = peer.CreateSockets();
+            squatter.Bind(RawAddress.Abstract(made.BaseName + suffix));
+            peer.Send(RawPeer.Acceptance(0, 65536, made.ControlPath, made.BaseName, made.BaseName));
+            second = Daemon.Accept().AcceptSocket();
+        });
+        using (connection)
+        using (first)
+        using (second)
+        {
+            Assert.That(second!.SendEvent(new byte[60]));
+            Assert.That(connection.TryReadEvent(new byte[64]), Is.EqualTo(60));
+        }
+    }
+
+    [Test]
     public void Connect_refuses_a_control_file_that_is_too_short()
     {
         IpcException e = Assert.Throws<IpcException>(() => Connect(answer: peer =>

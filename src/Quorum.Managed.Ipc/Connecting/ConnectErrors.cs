@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 using Quorum.Managed.Ipc.Interop;
 using Quorum.Managed.Protocol;
 
@@ -27,14 +28,9 @@ internal static class ConnectErrors
         "corosync makes a new socket file at each start, and the mount of a file keeps the old one: "
         + "mount the directory of the socket instead, or restart this container.";
 
-    // The command must never list a file of a living daemon, whether corosync or Pacemaker. So it lists nothing unless
-    // the reader is root and sees the kernel's threads, which a PID namespace and hidepid hide. The first number in a
-    // name is the daemon's pid. A daemon in a container has another pid on the host, but it has its files mapped.
     private const string FindLeftFiles =
-        "Daemons that were killed leave their files there. As root on the host, outside of any container, this lists "
-        + "the files that you may remove: [ -O /proc/2 ] && grep -qx kthreadd /proc/2/comm && for f in /dev/shm/qb-*; "
-        + "do [ -e /proc/$(echo \"$f\" | grep -oE '[0-9]+' | head -1) ] || grep -qsF \"$f\" /proc/*/maps "
-        + "|| echo \"$f\"; done";
+        "Daemons that were killed leave their files there. The manual says how to find them: "
+        + "docs/errors.md#full-dev-shm.";
 
     public static IpcException CannotConnect(IpcAddress address, SocketException cause)
     {
@@ -42,6 +38,12 @@ internal static class ConnectErrors
         if (errno == Errno.ECONNREFUSED && address.IsPath)
         {
             return NobodyListens(address.Value, cause);
+        }
+
+        // An abstract address has no permissions, and those of a file never give EPERM.
+        if (errno == Errno.EPERM || (errno == Errno.EACCES && !(address.IsPath && PermissionsMayDeny(address.Value))))
+        {
+            return Blocked(IpcStage.Connect, address, cause);
         }
 
         (string problem, string? remedy) = (errno, address.IsPath) switch
@@ -60,6 +62,35 @@ internal static class ConnectErrors
             _ => ($"Connecting to {address} failed: {cause.Message}", (string?)null),
         };
         return new IpcException(IpcStage.Connect, errno, problem, remedy, cause);
+    }
+
+    // With :z, Podman and Docker relabel the host's /dev/shm, and other services of the node then cannot use it.
+    public static IpcException Blocked(IpcStage stage, IpcAddress address, SocketException cause) => new(
+        stage,
+        Errno.Of(cause),
+        $"A security module or a sandbox does not let this process connect to {address}: permission denied.",
+        "With SELinux, run the container with --security-opt label=disable (Quadlet: SecurityLabelDisable=true). "
+            + "Do not add :z or :Z to its mounts: that does not help, and breaks other services of the node. "
+            + "Without SELinux, check the AppArmor profile and the seccomp filter of this process.",
+        cause)
+    {
+        IsBlocked = true,
+    };
+
+    // Opening a socket always fails: with EACCES if this process may not write to it, and otherwise with ENXIO.
+    private static bool PermissionsMayDeny(string path)
+    {
+        const int WriteOnlyNonBlocking = 0x801;
+        int errno = FileCalls.Status(path, out FileStatus found);
+        if (errno != 0 || found.Type != FileType.Socket)
+        {
+            return errno is not (Errno.ENOENT or Errno.ENOTDIR);
+        }
+
+        int descriptor = Libc.Open(path, WriteOnlyNonBlocking);
+        bool isDenied = descriptor < 0 && Marshal.GetLastPInvokeError() == Errno.EACCES;
+        using SafeFileHandle closed = new(descriptor, ownsHandle: true);
+        return isDenied;
     }
 
     // A refused connection has several causes, each with its own remedy. The kind of file at the path shows which one
@@ -127,22 +158,40 @@ internal static class ConnectErrors
         IsUntrusted = true,
     };
 
-    // Combines the failures of all addresses into one exception. An untrusted listener matters most. Without one, the
-    // first address matters most, and the remedy for a file that was mounted wrongly is added.
+    // Combines the failures of all addresses into one exception. An untrusted listener matters most, then a security
+    // module, and then the first address. If this process could not even try an address, a daemon may be there.
     public static IpcException NoDaemonFound(List<IpcException> failures)
     {
-        IpcException main = failures.Find(failure => failure.IsUntrusted) ?? failures[0];
-        return failures.Count == 1 ? main : new IpcException(
+        IpcException? blocked = failures.Find(static failure => failure.IsBlocked);
+        IpcException main = failures.Find(static failure => failure.IsUntrusted) ?? blocked ?? failures[0];
+        if (failures.Count == 1 || main is { IsUntrusted: false, IsAbsent: false, IsMountingMistake: false })
+        {
+            return main;
+        }
+
+        if (blocked is not null)
+        {
+            return new IpcException(main.Stage, main.Errno, $"{blocked.Message} {main.Problem}", main.Remedy, main)
+            {
+                IsUntrusted = true,
+            };
+        }
+
+        // A later address may be any file of that name, such as somebody's /tmp/quorum. So its remedy is only offered.
+        IpcException? mistake = failures.Find(static failure => failure.IsMountingMistake);
+        IpcException? denied = failures.Find(static failure => failure.Errno == Errno.EACCES);
+        return new IpcException(
             IpcStage.Connect,
             main.Errno,
             "No daemon was found: " + string.Join(" ", failures.Select(failure => failure.Problem)),
             main.IsUntrusted ? main.Remedy
-                : failures.Find(static failure => failure.IsMountingMistake) is { } mistake
-                ? $"{mistake.Remedy} Otherwise: {IsCorosyncRunning}"
+                : mistake is not null ? $"{mistake.Remedy} Otherwise: {IsCorosyncRunning}"
+                : denied is not null ? $"{denied.Remedy} Otherwise: {IsCorosyncRunning} {ShareNetwork}"
                 : IsCorosyncRunning + " " + ShareNetwork,
             main)
         {
             IsUntrusted = main.IsUntrusted,
+            IsMountingMistake = mistake is not null,
         };
     }
 

@@ -87,8 +87,16 @@ internal static class MapErrors
     public static IpcException CannotOpenSocket(IpcAddress address, string name, bool files, SocketException cause)
     {
         int errno = Errno.Of(cause);
+        if (errno is Errno.EACCES or Errno.EPERM && !files)
+        {
+            return ConnectErrors.Blocked(IpcStage.Map, address, cause);
+        }
+
         (string problem, string? remedy) = errno switch
         {
+            Errno.EADDRINUSE => (
+                $"The datagram sockets for {address} could not be set up: another socket has their name.",
+                "Try again: the daemon chooses a new name for each connection."),
             Errno.EMFILE or Errno.ENFILE => (
                 $"The datagram sockets for {address} could not be opened: the limit of open files is reached.",
                 IpcErrors.RaiseFileLimit),

@@ -23,10 +23,15 @@ internal static class QuorumErrors
     // service: the name of the service. votequorum exists only if a quorum provider is configured. Without one,
     // connecting is refused as if corosync did not run.
     public static QuorumException Connecting(IpcException e, string service) =>
-        string.Equals(service, WireLimits.VoteQuorumServiceName, StringComparison.Ordinal)
-        && e is { Stage: IpcStage.Connect, Errno: Errno.ECONNREFUSED or Errno.ENOENT }
+        string.Equals(service, WireLimits.VoteQuorumServiceName, StringComparison.Ordinal) && e.IsAbsent
             ? new QuorumConnectException(e.Error, e.Errno, e.Stage, $"{e.Message} {NoVoteQuorum}", e)
             : Connecting(e);
+
+    // The transport's failure behind an error, if it says what helps. An error that wraps it must give no other advice.
+    public static IpcException? WithOwnRemedy(Exception? error) =>
+        (error as IpcException ?? error?.InnerException) is IpcException { Remedy: not null, IsAbsent: false } cause
+            ? cause
+            : null;
 
     public static QuorumException FromIpc(IpcException e) => e is IpcClosedException
         ? new QuorumConnectionClosedException(e.Error, e.Errno, e.Stage, e.Message, e)
@@ -47,7 +52,7 @@ internal static class QuorumErrors
 
     private static string Meaning(object? request, string name, CorosyncError error) => error switch
     {
-        CorosyncError.Exist =>
+        CorosyncError.Exist when request is TrackStartRequest or VoteQuorumTrackStartRequest =>
             $"The daemon answered {name} with CS_ERR_EXIST: this connection is already tracking. "
             + "The daemon sent the present state again.",
         CorosyncError.TryAgain =>
@@ -63,12 +68,20 @@ internal static class QuorumErrors
         _ => $"The daemon answered {name} with error {(int)error} ({error}).",
     };
 
-    public static QuorumConnectException ModelRefused(QuorumModel model, CorosyncError error) => new(
-        error == CorosyncError.InvalidParam ? CorosyncError.NotSupported : error,
-        0,
-        IpcStage.Request,
-        $"The daemon does not offer model {model} (error {(int)error}). Model V1 needs corosync 3.1.0 or newer: "
-        + $"{OptionNames.UseModelV0}.");
+    // The daemon has answered one of the first requests of a connection with an error.
+    public static QuorumConnectException RefusedAtConnect(string request, CorosyncError error) =>
+        new(error, 0, IpcStage.Request, Meaning(null, request, error));
+
+    // corosync 3.0 does not know the request for model V1.
+    public static QuorumConnectException ModelRefused(QuorumModel model, CorosyncError error) =>
+        model == QuorumModel.V1 && error is CorosyncError.InvalidParam or CorosyncError.NotSupported
+            ? new(
+                CorosyncError.NotSupported,
+                0,
+                IpcStage.Request,
+                $"The daemon does not offer model {model} (error {(int)error}). Model V1 needs corosync 3.1.0 or "
+                + $"newer: {OptionNames.UseModelV0}.")
+            : RefusedAtConnect(model == QuorumModel.V1 ? ModelGetTypeRequest.Name : GetQuorumTypeRequest.Name, error);
 
     public static QuorumConnectException OldDaemon(IpcAddress address) => new(
         CorosyncError.NotSupported,
@@ -83,8 +96,10 @@ internal static class QuorumErrors
         errno,
         IpcStage.Request,
         $"Could not find out whether the daemon at {address} has model V1. It was not asked, because corosync 2.x "
-        + $"crashes. {why} Make the service cmap reachable beside quorum, {OptionNames.UseModelV0}, "
-        + $"or set {OptionNames.AssumeModelV1} if the daemon is certainly corosync 3 or newer.",
+        + $"crashes. {why} "
+        + (WithOwnRemedy(cause)?.Remedy
+            ?? $"Make the service cmap reachable beside quorum, {OptionNames.UseModelV0}, "
+            + $"or set {OptionNames.AssumeModelV1} if the daemon is certainly corosync 3 or newer."),
         cause);
 
     // The request was not sent, because corosync 2.x could crash.
@@ -96,7 +111,9 @@ internal static class QuorumErrors
             ? $"The daemon at {address} is corosync 2.x, which does not know {request} and could crash; "
             : $"Whether the daemon at {address} is corosync 2.x, which could crash over {request}, could not be found "
                 + $"out ({version.Why}); ")
-        + "it was not asked. This needs corosync 3.1.1 or newer, and its service cmap reachable beside cfg.",
+        + "it was not asked. "
+        + (WithOwnRemedy(version.Cause)?.Remedy
+            ?? "This needs corosync 3.1.1 or newer, and its service cmap reachable beside cfg."),
         version.Cause);
 
     public static QuorumException TooManyKeys(string prefix, int most) => new(

@@ -90,6 +90,16 @@ public sealed class FindingErrorTests : ErrorTableFixture
             await CorosyncCluster.StartAsync(new() { FileSystemSockets = true, Ipc = ClusterIpc.Socket });
         string path = cluster.Node(1).Root + "/tmp/quorum";
         Expect(() => ConnectTo(path), "socket transport", "--network=host", "qb_ipc_type: shm");
+        Assert.That(() => ConnectTo(path), Throws.Exception.With.Property("IsTransient").False);
+    }
+
+    [Row("Could not find out whether the daemon at … has model V1.")]
+    public void Only_the_socket_of_quorum()
+    {
+        using RawOldDaemon daemon = new(is2x: false);
+        File.Delete(Path.Join(Path.GetDirectoryName(daemon.Path), "cmap"));
+        OldDaemonProbe.Forget();
+        Expect(() => ConnectTo(daemon.Path), "Make the service cmap reachable");
     }
 
     [Row("No socket could be opened for …: this process has reached its limit of open files.")]

@@ -1,6 +1,5 @@
 using System.Text;
 using Quorum.Managed.Ipc;
-using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
@@ -44,7 +43,7 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
             },
             "a daemon without room in its shared memory",
             Patience);
-        Expect(() => ConnectTo(cluster.Node(1)), "no room", "--shm-size", "MaxMessageSize");
+        Expect(() => ConnectTo(cluster.Node(1)), "no room", "--shm-size", "MaxMessageSize", "errors.md#full-dev-shm");
     }
 
     [Test]
@@ -64,11 +63,12 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
         await cluster.StartNodeAsync(1);
         await using QuorumConnection living = ConnectTo(node, options);
 
-        await using QuorumSimulator full = QuorumSimulator.Start();
-        using IDisposable fault = full.Inject(SimulatorFault.Refuse(Errno.ENOSPC));
-        string advice = Assert.Throws<QuorumConnectException>(
-            () => QuorumConnection.Connect(Usual with { Endpoint = QuorumEndpoint.Parse(full.Endpoint) }))!
-            .Message.Split("may remove: ")[1];
+        // The command must never list a file of a living daemon, whether corosync or Pacemaker. So it lists nothing
+        // unless the reader is root and sees the kernel's threads, which a PID namespace and hidepid hide. The first
+        // number in a name is the daemon's pid. A daemon in a container has another pid on the host, but it has its
+        // files mapped.
+        string page = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "errors.md"));
+        string advice = page.Split("<a id=\"full-dev-shm\">")[1].Split("```bash")[1].Split("```")[0];
 
         bool isHost = (await node.RunAsync("cat", "/proc/2/comm")).Output is "kthreadd\n";
         Assert.That(left, Does.Contain($"/qb-{killed}-"));
@@ -76,6 +76,11 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
 
         // As in a container, which has a process 2 of its own.
         Assert.That(await ListAsync("unshare", "--pid", "--fork", "--mount-proc", "timeout", "1h"), Is.All.Empty);
+
+        CommandResult removed = await node.RunAsync("sh", "-c", $"for left in $({advice}); do rm -r $left; done");
+        Assert.That(removed.ExitCode, Is.Zero, removed.ToString());
+        Assert.That(await ListAsync(), Is.All.Empty);
+        Assert.That(living.GetQuorate());
 
         async Task<string[]> ListAsync(params string[] wrapper) =>
             (await node.RunAsync([.. wrapper, "sh", "-c", advice])).Output.Split('\n');

@@ -43,6 +43,18 @@ public sealed class MappingErrorTests : ErrorTableFixture
         serving.Result.Dispose();
     }
 
+    [Row("The datagram sockets for … could not be set up: another socket has their name.")]
+    public void Socket_name_always_taken() => ExpectRaw(
+        peer =>
+        {
+            RawDatagrams made = peer.CreateSockets();
+            using Socket squatter = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            squatter.Bind(RawAddress.Abstract(made.BaseName + "-response"));
+            peer.Send(RawPeer.Acceptance(0, 65536, made.ControlPath, made.BaseName, made.BaseName));
+            peer.WaitClosed();
+        },
+        "Try again");
+
     [Row("The shared-memory file … has … bytes where at least … are needed.")]
     public void File_too_short() => ExpectRaw(
         peer =>

@@ -1,5 +1,6 @@
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Protocol.Cmap;
 
 namespace Quorum.Managed;
 
@@ -21,12 +22,15 @@ internal static class CmapErrors
         + $"{(int)error} ({error}). It was not asked, because corosync 2.x could crash. Try again, or "
         + $"{OptionNames.UseConfiguration}.");
 
-    public static QuorumConnectException NoStatistics(IpcAddress address, CorosyncError error) => new(
-        error is CorosyncError.NotExist or CorosyncError.InvalidParam ? CorosyncError.NotSupported : error,
-        0,
-        IpcStage.Request,
-        $"The daemon at {address} does not offer the statistics map (error {(int)error}, {error}). It needs corosync "
-        + $"3.0 or newer: {OptionNames.UseConfiguration}.");
+    public static QuorumConnectException NoStatistics(IpcAddress address, CorosyncError error) =>
+        error is CorosyncError.NotExist or CorosyncError.InvalidParam or CorosyncError.NotSupported
+            ? new(
+                CorosyncError.NotSupported,
+                0,
+                IpcStage.Request,
+                $"The daemon at {address} does not offer the statistics map (error {(int)error}, {error}). It needs "
+                + $"corosync 3.0 or newer: {OptionNames.UseConfiguration}.")
+            : QuorumErrors.RefusedAtConnect(SetCurrentMapRequest.Name, error);
 
     public static QuorumException UnsafeToList(IpcAddress address) => new(
         CorosyncError.NotSupported,

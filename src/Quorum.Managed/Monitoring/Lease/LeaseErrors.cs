@@ -19,10 +19,19 @@ internal static class LeaseErrors
         "the daemon's statistics cannot be read",
         "Let this process reach the cmap service of a corosync 3 beside the quorum service");
 
-    public static QuorumException NoGroup(Exception cause) => Refuse(
-        $"it needs corosync's service of groups (cpg), which cannot be used. {cause.Message.TrimEnd('.')}",
-        "Let this process reach the cpg service beside the quorum service",
-        cause);
+    // The quorum service answers, so corosync runs. If only cpg is absent, the transport's guess would mislead.
+    public static QuorumException NoGroup(Exception cause)
+    {
+        const string Why = "it needs corosync's service of groups (cpg), which cannot be used.";
+        if (QuorumErrors.WithOwnRemedy(cause) is not null || cause is QuorumException { Error: CorosyncError.TryAgain })
+        {
+            return NoLease($"{Why} {cause.Message}", cause);
+        }
+
+        string problem = (cause.InnerException as IpcException)?.Problem ?? cause.Message;
+        return Refuse(
+            $"{Why} {problem.TrimEnd('.')}", "Let this process reach the cpg service beside the quorum service", cause);
+    }
 
     public static QuorumException TooShort(TimeSpan consensus, TimeSpan margin, TimeSpan renewal) => Refuse(
         $"the consensus timeout ({Text(consensus)}) less the margin ({Text(margin)}) leaves "
@@ -32,10 +41,9 @@ internal static class LeaseErrors
     private static string Text(TimeSpan time) =>
         time.TotalMilliseconds.ToString("F0", CultureInfo.InvariantCulture) + " ms";
 
-    private static QuorumException Refuse(string why, string remedy, Exception? cause = null) => new(
-        CorosyncError.NotSupported,
-        0,
-        IpcStage.Request,
-        $"There is no lease: {why}. {remedy}, or {OptionNames.UseLive}.",
-        cause);
+    private static QuorumException Refuse(string why, string remedy, Exception? cause = null) =>
+        NoLease($"{why}. {remedy}, or {OptionNames.UseLive}.", cause);
+
+    private static QuorumException NoLease(string text, Exception? cause) =>
+        new(CorosyncError.NotSupported, 0, IpcStage.Request, "There is no lease: " + text, cause);
 }
