@@ -79,10 +79,13 @@ internal sealed class ElectionLease : IAsyncDisposable
                     + $"Add a node with a vote, or {UsePacemaker}")
                 : now.UnknownReason switch
                 {
-                    QuorumUnknownReason.NotExclusive when _monitor.Votes?.Unlisted(now.Members).Count > 0 =>
+                    QuorumUnknownReason.NotExclusive
+                        when _monitor.Votes is { IsCountable: true } votes && votes.Unlisted(now.Members).Count == 0 =>
+                        Refuse($"There can be no elected leader now. {now.Error?.Message} To have one, {UsePacemaker}"),
+
+                    // These errors end with their own remedy.
+                    QuorumUnknownReason.NotExclusive or QuorumUnknownReason.LeaseUnavailable =>
                         Refuse($"There can be no elected leader now. {now.Error?.Message.TrimEnd('.')}"),
-                    QuorumUnknownReason.NotExclusive or QuorumUnknownReason.LeaseUnavailable => Refuse(
-                        $"There can be no elected leader now. {now.Error?.Message} To have one, {UsePacemaker}"),
                     QuorumUnknownReason.Disconnected or QuorumUnknownReason.NoQuorumProvider =>
                         now.Error as QuorumException,
                     _ => null,
