@@ -13,6 +13,9 @@ internal sealed class MapCommand(
     // Any key will do, because "no such key" also shows that the daemon answers.
     private const string ProbedKey = "totem.version";
 
+    // A daemon that hangs delays the end by this much. It is less than the time that a command has after a signal.
+    private static readonly TimeSpan TrackDeleteTimeout = TimeSpan.FromSeconds(1);
+
     public static Command Create(CommandHost host)
     {
         Command command = new("map", "Show the keys of corosync's configuration map, with their values.");
@@ -90,6 +93,8 @@ internal sealed class MapCommand(
     {
         CmapConnection? opened = null;
         CmapValue? statistic = null;
+        using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task tracking = Task.CompletedTask;
         try
         {
             List<string> lines = await AnswerLimit.AskAsync(
@@ -104,7 +109,8 @@ internal sealed class MapCommand(
                     if (statistic is null)
                     {
                         // Add the tracker before reading the values, so that no change is lost in between.
-                        await opened.TrackAddAsync(prefix, cancellationToken: limit.Token);
+                        ulong tracker = await opened.TrackAddAsync(prefix, cancellationToken: limit.Token);
+                        tracking = DeleteAtEndAsync(opened, tracker, ending.Token);
                     }
 
                     return await ListAsync(opened, limit.Token);
@@ -126,10 +132,29 @@ internal sealed class MapCommand(
         }
         finally
         {
+            await ending.CancelAsync();
+            await tracking;
             if (opened is not null)
             {
                 await opened.DisposeAsync();
             }
+        }
+    }
+
+    // Until corosync notices that a connection has closed, it logs an error for each change that the connection tracks.
+    // In the statistics, each other client that ends makes a dozen changes. This is a task of its own, because after a
+    // signal the command may be stuck in a write that nobody reads.
+    private static async Task DeleteAtEndAsync(CmapConnection connection, ulong tracker, CancellationToken ending)
+    {
+        await Task.Delay(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using CancellationTokenSource limit = new(TrackDeleteTimeout);
+        try
+        {
+            await connection.TrackDeleteAsync(tracker, limit.Token);
+        }
+        catch (Exception e) when (e is QuorumException or OperationCanceledException)
+        {
+            // The daemon drops the tracker when the connection ends.
         }
     }
 

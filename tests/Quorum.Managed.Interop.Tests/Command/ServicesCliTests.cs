@@ -130,6 +130,19 @@ public sealed partial class ServicesCliTests : CorosyncFixture
     }
 
     [Test]
+    public async Task Map_follow_ends_with_2_when_the_daemon_hangs()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
+        await using NodeProcess follow =
+            cluster.Node(1).Start(QuorumCli.Command("map", "totem.version", "--follow", "--timeout", "10s"));
+        await follow.ReadUntilAsync(line => line.Contains("totem.version", StringComparison.Ordinal), Patience);
+        await cluster.PauseAsync(1);
+        CommandResult result = await follow.WaitAsync(Patience);
+        Assert.That(result.ExitCode, Is.EqualTo(2));
+        Assert.That(result.Error, Does.Match(@"\Aquorum: [^\n]+did not answer[^\n]+\n\z"));
+    }
+
+    [Test]
     public async Task Map_follow_ends_with_2_when_the_daemon_stops()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
