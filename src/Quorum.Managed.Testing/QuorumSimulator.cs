@@ -88,7 +88,8 @@ public sealed class QuorumSimulator : IAsyncDisposable
     /// </summary>
     /// <param name="fault">
     /// What goes wrong. <see cref="SimulatorFault.Hang"/> and <see cref="SimulatorFault.FlowControl"/> affect the whole
-    /// daemon. Every other fault affects only the quorum service.
+    /// daemon, and <see cref="SimulatorFault.AnswerError"/> affects every service. Every other fault affects only the
+    /// quorum service.
     /// </param>
     /// <returns>Disposing the result lifts the fault. It does nothing if the fault is no longer in effect.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="fault"/> is null.</exception>

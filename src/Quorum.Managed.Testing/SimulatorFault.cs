@@ -85,7 +85,15 @@ public sealed record SimulatorFault
     /// <returns>The fault.</returns>
     public static SimulatorFault NoAnswer() => new(FaultKind.NoAnswer);
 
-    /// <summary>Answers requests with an error and without a body. The requests have no effect.</summary>
+    /// <summary>
+    /// Answers the requests of every service with an error and without a body. The requests have no effect.
+    /// </summary>
+    /// <remarks>
+    /// Two requests are not affected: a message to a group, which has no answer, and the question by which a client
+    /// rules out corosync 2.x while it connects. With <see cref="Times"/>, each service counts its own requests, and
+    /// the fault ends when the quorum service has reached the count. The client treats the error as it would treat
+    /// corosync's: for example, <see cref="CorosyncError.InvalidParam"/> at a connect means that model V1 is missing.
+    /// </remarks>
     /// <param name="error">The error, for example <see cref="CorosyncError.TryAgain"/>.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerError(CorosyncError error) => new(FaultKind.AnswerError) { Number = (int)error };

@@ -163,6 +163,13 @@ internal sealed class CmapSession(CmapService service, SimulatorConnection conne
         _ => StatusResponse.Refusal.WriteTo,
     };
 
+    // A client that cannot rule out corosync 2.x gives up with NotSupported, and its caller would not see the error.
+    public override bool CanFail(int requestId, ReadOnlySpan<byte> request)
+    {
+        Span<byte> probe = stackalloc byte[OldDaemonProbeRequest.Size];
+        return !request.SequenceEqual(probe[..default(OldDaemonProbeRequest).WriteTo(probe)]);
+    }
+
     // Sends the change to each tracker that covers the key.
     public void NotifyTrackers(CmapMap map, CmapChangedEvent change)
     {

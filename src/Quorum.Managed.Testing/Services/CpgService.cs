@@ -170,6 +170,9 @@ internal sealed class CpgSession(CpgService service, SimulatorConnection connect
         _ => StatusResponse.Refusal.WriteTo,
     };
 
+    // A message has no answer. The client would take an error for the answer to its next request.
+    public override bool CanFail(int requestId, ReadOnlySpan<byte> request) => requestId != CpgMulticastRequest.Id;
+
     // In a clean shutdown, the processes leave their groups before the node leaves the ring. A killed daemon reports
     // nothing.
     public override void OnClosed(bool orderly)

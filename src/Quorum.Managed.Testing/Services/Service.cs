@@ -69,6 +69,9 @@ internal abstract class Session(SimulatorConnection connection)
     // refusal.
     public abstract MessageWriter? Answer(int requestId, ReadOnlySpan<byte> request);
 
+    // Whether SimulatorFault.AnswerError applies to a request.
+    public virtual bool CanFail(int requestId, ReadOnlySpan<byte> request) => true;
+
     // Called when the connection has ended. orderly is false if the daemon was killed.
     public virtual void OnClosed(bool orderly)
     {

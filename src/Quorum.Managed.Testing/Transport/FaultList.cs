@@ -37,6 +37,20 @@ internal sealed class FaultList(Lock mutex, Action changed)
         return injection?.Fault;
     }
 
+    // The same for another service than quorum, which counts its own occasions. Otherwise a monitor's requests to cmap
+    // and cpg would use up, at random, the occasions that a test has meant for the quorum service.
+    public SimulatorFault? TakeForOtherService(FaultKind kind, Service service)
+    {
+        Injection? injection = _injections.Find(
+            each => each.Fault.Kind == kind && each.Taken.GetValueOrDefault(service) < each.Fault.Count);
+        if (injection is not null)
+        {
+            injection.Taken[service] = injection.Taken.GetValueOrDefault(service) + 1;
+        }
+
+        return injection?.Fault;
+    }
+
     // Takes the mutex. Completes when no fault of these kinds is in effect.
     public async ValueTask WaitUntilLiftedAsync(FaultKind[] kinds, CancellationToken cancellationToken)
     {
@@ -66,6 +80,8 @@ internal sealed class FaultList(Lock mutex, Action changed)
         public SimulatorFault Fault => fault;
 
         public int Remaining { get; set; } = fault.Count;
+
+        public Dictionary<Service, int> Taken { get; } = [];
 
         public void Dispose() => owner.Lift(this);
     }

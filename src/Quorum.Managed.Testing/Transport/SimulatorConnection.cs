@@ -60,10 +60,12 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
         }
     }
 
-    // Returns the fault if it is in effect for this connection. Faults that can be limited to occasions affect only the
-    // quorum service.
+    // Returns the fault if it is in effect for this connection. Of the faults that can be limited to occasions, only
+    // AnswerError affects other services than quorum.
     public SimulatorFault? TakeFault(FaultKind kind) =>
-        service == server.QuorumService ? server.Faults.Take(kind) : null;
+        service == server.QuorumService ? server.Faults.Take(kind)
+        : kind == FaultKind.AnswerError ? server.Faults.TakeForOtherService(kind, service)
+        : null;
 
     public void Send(MessageWriter message)
     {
@@ -172,8 +174,8 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
             return true;
         }
 
-        MessageWriter? answer = TakeFault(FaultKind.AnswerError) is { } error
-            ? new ResponseHeader(id, ResponseHeader.ByteCount, (CorosyncError)error.Number).WriteTo
+        MessageWriter? answer = _session!.CanFail(id, request) && TakeFault(FaultKind.AnswerError) is { } fault
+            ? Refusal(id, (CorosyncError)fault.Number).WriteTo
             : Answer(id, request);
         if (answer is not null && _channel is { } channel)
         {
@@ -186,6 +188,10 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
         // Sending the events before the answer may have shown that the client's event ring is corrupt.
         return !IsClosed;
     }
+
+    // A daemon refuses any request of any service with a bare header and the same id. That id is not valid with Ok.
+    private static StatusResponse Refusal(int requestId, CorosyncError error) =>
+        new(error == CorosyncError.Ok ? requestId : StatusResponse.RefusalId, error);
 
     // The bytes are valid until the next message is written.
     private Span<byte> Write(MessageWriter message) =>
