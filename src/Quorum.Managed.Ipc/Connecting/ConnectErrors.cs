@@ -30,7 +30,7 @@ internal static class ConnectErrors
 
     private const string FindLeftFiles =
         "Daemons that were killed leave their files there. The manual says how to find them: "
-        + "docs/errors.md#full-dev-shm.";
+        + "docs/errors.md#a-full-devshm.";
 
     public static IpcException CannotConnect(IpcAddress address, SocketException cause)
     {

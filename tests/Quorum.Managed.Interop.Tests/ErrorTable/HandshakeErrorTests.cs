@@ -43,7 +43,7 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
             },
             "a daemon without room in its shared memory",
             Patience);
-        Expect(() => ConnectTo(cluster.Node(1)), "no room", "--shm-size", "MaxMessageSize", "errors.md#full-dev-shm");
+        Expect(() => ConnectTo(cluster.Node(1)), "no room", "--shm-size", "MaxMessageSize", "errors.md#a-full-devshm");
     }
 
     [Test]
@@ -68,7 +68,7 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
         // number in a name is the daemon's pid. A daemon in a container has another pid on the host, but it has its
         // files mapped.
         string page = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "errors.md"));
-        string advice = page.Split("<a id=\"full-dev-shm\">")[1].Split("```bash")[1].Split("```")[0];
+        string advice = page.Split("## A full /dev/shm")[1].Split("```bash")[1].Split("```")[0];
 
         bool isHost = (await node.RunAsync("cat", "/proc/2/comm")).Output is "kthreadd\n";
         Assert.That(left, Does.Contain($"/qb-{killed}-"));
