@@ -21,7 +21,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: sudo --preserve-env=GITHUB_ACTIONS .github/prepare-runner.sh
       # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" QUORUM_CHECKS=1 bash tests/run.sh ${{ matrix.suite }}

@@ -19,7 +19,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: sudo apt-get update
       - run: sudo apt-get install -y clang lld rpm libquorum-dev gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - run: deploy/release.sh "${GITHUB_REF_NAME#v}" artifacts/release

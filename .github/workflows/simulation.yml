@@ -14,6 +14,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       # Each run has seeds of its own. The log of a failure has the command that replays it.
       - run: QUORUM_CHECKS=1 tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000

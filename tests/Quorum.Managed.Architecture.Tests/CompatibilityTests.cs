@@ -205,7 +205,7 @@ public sealed class CompatibilityTests
               </PropertyGroup>
               <ItemGroup>
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
-                <PackageReference Include="OpenTelemetry.Extensions.Hosting" Version="1.20.1" />
+                <PackageReference Include="OpenTelemetry.Extensions.Hosting" Version="1.21.0" />
                 {references}
               </ItemGroup>
             </Project>

@@ -28,7 +28,7 @@ public sealed class PackageBinderTests
         "Binder",
         Program,
         PackageFeed.Reference("Quorum.Managed.Hosting")
-            + PackageFeed.Reference("Microsoft.Extensions.Hosting", "10.0.14"));
+            + PackageFeed.Reference("Microsoft.Extensions.Hosting", "10.0.15"));
 
     [TestCase("build -p:EnableConfigurationBindingGenerator=true", true)]
     [TestCase("build", false, Category = Lane.Rare)]

@@ -36,7 +36,7 @@ public sealed class PackageInstallTests
         PackageFeed.Read("README.md").Split("## Install")[1].Split("```")[1].Split('\n')[1..^1];
 
     private static string AddFeed =>
-        $"dotnet '{Repository.Root}/deploy/AddFeed/bin/{Build.Configuration}/net10.0/AddFeed.dll' .";
+        $"dotnet '{Repository.Root}/deploy/AddFeed/bin/{Build.Configuration}/AddFeed.dll' .";
 
     [SetUp]
     public async Task CreateProject()

@@ -92,7 +92,7 @@ public sealed class PackageWorkerTests
         Corosync.Require(Assert.Ignore, Assert.Fail);
         string library = await PackageFeed.WriteProjectAsync("Between", program: null, Ours);
         string project = await PackageFeed.WriteProjectAsync(
-            "Static", Program, $"""<ProjectReference Include="{library}/Between.csproj" />{Host("10.0.14")}""");
+            "Static", Program, $"""<ProjectReference Include="{library}/Between.csproj" />{Host("10.0.15")}""");
         string publish = PackageFeed.Read("docs/containers.md").Split('\n')
             .Single(static line => line.Contains("-p:StaticExecutable", StringComparison.Ordinal));
         await PackageFeed.RunAsync([.. publish.Split(' '), project, "-o", $"{project}/out"]);
