@@ -31,7 +31,7 @@ public sealed class JournalTests
         nodes.Cluster.Heal();
         await UntilAsync(() => alone.Count > written);
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Task.WhenAll(running));
+        await Assert.ThatAsync(() => Task.WhenAll(running), Throws.InstanceOf<OperationCanceledException>());
     }
 
     private static QuorumMonitor Watch(QuorumSimulator node)

@@ -7,7 +7,7 @@ namespace Pages;
 public sealed class ServiceTests
 {
     [Test]
-    public void Work_ends_with_quorum()
+    public async Task Work_ends_with_quorum()
     {
         using FakeQuorumMonitor monitor = new();
         Service service = new(monitor);
@@ -20,8 +20,8 @@ public sealed class ServiceTests
         monitor.SetInquorate([1]);
         Assert.That(() => service.Works, Is.False.After(10_000, 10));
         Assert.That(running.IsCompleted, Is.False, "it waits for quorum");
-        stop.Cancel();
-        Assert.CatchAsync<OperationCanceledException>(() => running);
+        await stop.CancelAsync();
+        await Assert.ThatAsync(() => running, Throws.InstanceOf<OperationCanceledException>());
     }
 
     [Test]
@@ -43,7 +43,7 @@ public sealed class ServiceTests
         nodes.Cluster.Heal();
         Assert.That(() => service1.Works, Is.True.After(10_000, 10));
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => running);
+        await Assert.ThatAsync(() => running, Throws.InstanceOf<OperationCanceledException>());
     }
 
     private static QuorumMonitor Watch(QuorumSimulator node)
