@@ -65,6 +65,9 @@ internal static class Lane
     /// <summary>As <see cref="Sockets"/>, but only the suite clusters runs it over sockets.</summary>
     public const string MoreSockets = nameof(MoreSockets);
 
+    /// <summary>Acts as another user, and so runs in CI from a private folder too.</summary>
+    public const string Private = nameof(Private);
+
     /// <summary>Also runs on .NET, because it depends on how .NET starts and takes signals.</summary>
     public const string Dotnet = nameof(Dotnet);
 

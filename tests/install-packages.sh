@@ -23,6 +23,7 @@ need corosync corosync
 [[ $(ldconfig -p 2>/dev/null) == *libquorum.so.5* ]] || packages+=(libquorum5 libvotequorum8)
 need ip iproute2
 need nsenter util-linux
+need sysctl procps
 need gcc gcc libc6-dev
 need groff groff-base
 need zsh zsh

@@ -10,8 +10,10 @@ while read name second third rest; do
     esac
 done <tests/lanes.txt
 
+# After "su", root's PATH lacks the folders of the daemons, which dpkg needs too.
+PATH+=:/usr/sbin:/sbin
 # Only the table says what a lane runs with.
-unset QUORUM_TEST_{COMMAND,GATEWAY,LIBQUORUM,STATIC,IPC,CHROOT}
+unset QUORUM_TEST_{COMMAND,GATEWAY,LIBQUORUM,STATIC,IPC,CHROOT,RUNTIME}
 # One compiler serves all builds, because each new one takes seconds to start. The results are read in English.
 export UseSharedCompilation=true DOTNET_CLI_UI_LANGUAGE=en QUORUM_TEST_ONE_PLATFORM=1
 # Hundreds of short processes share the processors. These settings make a start cheaper, and keep idle threads from
@@ -90,7 +92,7 @@ run_suite() { # SUITE LANE..
         [[ ${with[$lane]} != *' alone '* ]] || wait_for_jobs
         while (($(jobs -rp | wc -l) >= ${at_once[$1]})); do wait -n; done
         [[ ! $interrupted ]] || break
-        { run_lane "$lane"; cat "$results/$lane.result"; } &
+        { run_lane "$lane"; grep -av '^  SKIPPED ' "$results/$lane.result"; } &
         [[ ${with[$lane]} != *' alone '* ]] || wait_for_jobs
     done
     wait_for_jobs
@@ -103,6 +105,9 @@ run_suite() { # SUITE LANE..
 # Changes the environment, so it runs in a job.
 run_lane() { # LANE
     local mark=QUORUM_TEST_LANE=$$/${1/\//-} log=$results/$1.log tests=${words[$1]} setting command problem=''
+    local place=()
+    # Scripts write files for other users, and into images.
+    umask 022
     for setting in ${with[$1]}; do
         [[ ${made[$setting]-} != no ]] || { record "$1" "lacks its binary: see $results/$setting.log"; return; }
         case $setting in
@@ -110,6 +115,7 @@ run_lane() { # LANE
         static) export QUORUM_TEST_COMMAND=$PWD/artifacts/static/quorum QUORUM_TEST_STATIC=built ;;
         static-arm64) export QUORUM_TEST_COMMAND=$PWD/artifacts/$setting/quorum; tests+=' !NotWithArm64Binary' ;;
         gateway) export QUORUM_TEST_GATEWAY=$PWD/artifacts/gateway/quorum-gateway ;;
+        private) place=(tests/private.sh) ;;
         socket) export QUORUM_TEST_IPC=socket ;;
         musl) export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/versions/musl-cc.sh} ;;
         *)
@@ -128,7 +134,8 @@ run_lane() { # LANE
         local name=Quorum.Managed.${project[$1]}.Tests
         name=${name/Tests.Tests/Tests}
         tests=$(sed -E 's/(!?)(\w+)/Category\1=\2/g; s/\S*\|\S*/(&)/g; s/ +/\&/g' <<<"$tests")
-        command=("${thrifty[@]}" DOTNET_TC_CallCountingDelayMs=3000 dotnet test --logger 'console;verbosity=detailed'
+        command=("${thrifty[@]}" DOTNET_TC_CallCountingDelayMs=3000 "${place[@]}"
+            dotnet test --logger 'console;verbosity=detailed'
             "tests/$name/bin/Release/net10.0/$name.dll" ${tests:+--filter "$tests"})
     fi
     SECONDS=0
@@ -158,19 +165,22 @@ end_leftovers() { # VARIABLE=VALUE
     [[ ! $pids ]]
 }
 
-# Makes a lane's result from its log: a line with the counts, and then what failed or was skipped. A script ends with
-# its own counts, or else counts as one test.
+# Makes a lane's result from its log: a line with the counts, what failed, and how many tests were skipped for each
+# reason. A script ends with its own counts, prints those of dotnet test, or else counts as one test.
 record() { # LANE PROBLEM
     awk -v lane="$1" -v problem="$2" -v script="${project[$1]//[!\/]/}" -v seconds=$SECONDS '
         /^  Passed / { passed++; show = 0 }
         /^  Failed / && problem { failed++; show = 25 }
-        /^  Skipped / { skipped++; show = 3 }
+        /^  Skipped / { skipped++; show = 0; reasons["the log has the reason"]++; reason = NR + 2 }
+        NR == reason - 1 && !/^  Error Message:/ { reason = 0 }
+        NR == reason { sub(/^ *(OneTimeSetUp: )?/, ""); reasons[$0]++; reasons["the log has the reason"]-- }
         /^(Test Run |NUnit Adapter |  Standard Output)/ { show = 0 }
         NF && show-- > 0 { details = details $0 "\n" }
         NF { last[++lines % 15] = "    " $0 "\n" }
         script && /^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$/ { passed = $1; failed = $3; skipped = $5; own = 1 }
         END {
-            if (script && !own && !problem) passed = 1
+            if (script && !own && !problem && passed + skipped == 0) passed = 1
+            for (text in reasons) if (reasons[text]) details = details "  SKIPPED " reasons[text] " " text "\n"
             if (passed + failed + skipped == 0 && !problem) problem = "has no test"
             if (problem) details = details "  FAILED: " lane " " problem "\n"
             if (problem ~ /: see / && !failed)
@@ -189,9 +199,26 @@ counts() { # LANE..
     echo "$passed passed, $failed failed, $skipped skipped"
 }
 
+# Says each reason once, with the number of its tests in all lanes.
+report_skipped() { # LANE..
+    local lane again=() reasons
+    for lane; do [[ $(counts "$lane") == *' 0 skipped' ]] || again+=("$lane"); done
+    ((${#again[@]})) || return 0
+    reasons=$(for lane in "${again[@]}"; do sed -n 's/^  SKIPPED //p' "$results/$lane.result"; done | awk '
+        { number = $1; sub(/^[0-9]+ /, ""); count[$0] += number }
+        END { for (reason in count) printf "%7d  %s\n", count[reason], reason }' | sort -rn)
+    echo "Skipped ($results/LANE.log names the tests):"
+    [[ ! $reasons ]] || echo "$reasons"
+    echo "To run them, be root in a virtual machine or a privileged container, and run:"
+    # The suite quick installs only what most of its tests need.
+    [[ " ${again[*]}" != *' quick/'* || $reasons != *'not installed'* ]] || echo "    tests/install-packages.sh ci"
+    echo "    tests/run.sh ${again[*]}"
+}
+
 # Fails if a test has failed, if a lane has not finished, or if no test has passed.
 report() { # LANE..
     local lane again=() passed failed skipped
+    report_skipped "$@"
     for lane; do
         [[ $(counts "$lane") != *' 0 failed'* ]] || continue
         again+=("$lane")

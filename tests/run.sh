@@ -30,6 +30,11 @@ for argument; do
     esac
 done
 ((${#names[@]})) || names=(quick)
+command -v dotnet >/dev/null || {
+    echo "tests: dotnet is not in the PATH. Install the .NET SDK. If sudo hides yours, run:" >&2
+    echo "    sudo env \"PATH=\$PATH\" bash tests/run.sh $*" >&2
+    exit 2
+}
 
 chosen=()
 for lane in "${lanes[@]}"; do

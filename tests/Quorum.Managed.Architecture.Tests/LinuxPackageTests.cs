@@ -326,7 +326,7 @@ public sealed class LinuxPackageTests
     // The node has its own processes, because other tests run Pacemaker.
     private async Task<string> OnNodeAsync(string packages, string format, string script)
     {
-        Requirement.Check(Environment.UserName != "root" ? "this needs root" : null, Assert.Ignore, Assert.Fail);
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
         string mount = Directory.CreateDirectory(Path.Combine(_folder, "mount")).FullName;
         return await RunAsync(
             "unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child",

@@ -127,7 +127,12 @@ public static partial class PackageFeed
             new("NUGET_FALLBACK_PACKAGES", Restored),
         ];
         KeyValuePair<string, string>[] environment =
-            [new("MSBUILDDISABLENODEREUSE", "1"), .. command is [_, "pack", ..] ? [] : cache];
+        [
+            new("MSBUILDDISABLENODEREUSE", "1"),
+            // The projects of these tests are for net10.0, and the machine may have only a newer runtime.
+            new("DOTNET_ROLL_FORWARD", "Major"),
+            .. command is [_, "pack", ..] ? [] : cache,
+        ];
         await using NodeProcess process = NodeProcess.Start(command, environment, keepOutput: true);
         return await process.WaitAsync(Wait.BuildBound);
     }

@@ -76,8 +76,11 @@ public sealed partial class SourceTests
 
     private static string[] TrackedFiles()
     {
-        using Process git = Process.Start(
-            new ProcessStartInfo("git", ["-C", Repository.Root, "ls-files"]) { RedirectStandardOutput = true })!;
+        bool isClone = Corosync.IsInstalled("git") && Path.Exists(Path.Combine(Repository.Root, ".git"));
+        Requirement.Check(isClone ? null : "needs git, and a clone", Assert.Ignore, Assert.Fail);
+        // The clone may belong to another user, whose code this process runs anyway.
+        string[] arguments = ["-c", $"safe.directory={Repository.Root}", "-C", Repository.Root, "ls-files"];
+        using Process git = Process.Start(new ProcessStartInfo("git", arguments) { RedirectStandardOutput = true })!;
         string[] files = git.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         git.WaitForExit();
         Assert.That(files, Is.Not.Empty, "this is a checkout");

@@ -17,7 +17,11 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
     {
         Process = process;
         Address = address;
-        SocketsHttpHandler handler = new() { ConnectCallback = async (_, stop) => await ConnectAsync(stop: stop) };
+        SocketsHttpHandler handler = new()
+        {
+            ConnectCallback = async (_, stop) => await ConnectAsync(stop: stop),
+            UseProxy = false,
+        };
         _client = new HttpClient(handler) { BaseAddress = new Uri("http://gateway"), Timeout = Bound };
     }
 

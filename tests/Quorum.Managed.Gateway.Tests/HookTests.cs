@@ -69,6 +69,7 @@ public sealed class HookTests : SimulatedFixture
     [Test]
     public async Task Command_that_could_not_be_started_is_run_later()
     {
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
         string mounted = Path.Combine(Folder, "mounted");
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [

@@ -98,8 +98,7 @@ public sealed class ProcessEndTests
     [Test]
     public async Task First_process_of_a_container_with_a_handler_that_blocks_ends_with_1()
     {
-        Requirement.Check(
-            Environment.IsPrivilegedProcess ? null : "A PID namespace needs root.", Assert.Ignore, Assert.Fail);
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
         CommandResult end = await RunAsync(
             Hang.BlocksAHandlerOfTheExit, [], Cut, ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);

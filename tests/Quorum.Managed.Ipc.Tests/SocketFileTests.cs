@@ -84,8 +84,8 @@ public sealed class SocketFileTests
     [TestCase("link")]
     public void Connect_does_not_use_a_socket_that_could_be_somebody_elses(string what)
     {
-        bool isPossible = Environment.IsPrivilegedProcess || !what.EndsWith("another user", StringComparison.Ordinal);
-        Requirement.Check(isPossible ? null : "needs root to give a file to another user", Assert.Ignore, Assert.Fail);
+        bool needsOtherUser = what.EndsWith("another user", StringComparison.Ordinal);
+        Requirement.Check(needsOtherUser ? Rights.WhyNoOtherUser : null, Assert.Ignore, Assert.Fail);
         IpcException e = Assert.Throws<IpcException>(() => _daemon.Connect(() => IpcConnection.Connect(Options), peer =>
         {
             RawDatagrams made = peer.CreateSockets(socketDirectory: _directory.FullName);

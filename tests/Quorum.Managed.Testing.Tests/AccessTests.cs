@@ -6,14 +6,13 @@ namespace Quorum.Managed.Testing.Tests;
 /// <summary>Which users may connect, by the rules of corosync.conf's uidgid entries. Needs root.</summary>
 [TestFixture(IpcConnectionType.SharedMemory)]
 [TestFixture(IpcConnectionType.Socket)]
+[Category(Lane.Private)]
 public sealed class AccessTests(IpcConnectionType transport)
 {
     private const uint User = 4002;
 
     [OneTimeSetUp]
-    public void RequireRoot() =>
-        Requirement.Check(
-            Environment.IsPrivilegedProcess ? null : "needs root to become another user", Assert.Ignore, Assert.Fail);
+    public void RequireRoot() => Requirement.Check(Rights.WhyNoOtherUser, Assert.Ignore, Assert.Fail);
 
     [TestCase(4001u, new uint[] { 4001, User }, new uint[0])]
     [TestCase(4003u, new uint[0], new uint[] { 4003 })]

@@ -46,8 +46,8 @@ def sh(node, script):
     return cluster("exec", node, "bash", "-c", script).stdout
 
 
-def quorum(node, words, user=()):
-    return cluster("exec", node, *user, *QUORUM, *words.split(), "--timeout", "30s")
+def quorum(node, words):
+    return cluster("exec", node, *QUORUM, *words.split(), "--timeout", "30s")
 
 
 def until(pattern, node=1, command="crm_mon -1rfR", there=True):
@@ -253,7 +253,13 @@ def stops():
     run = cluster("exec", 3, *QUORUM, "check", "--without", ".")
     sh(3, "kill -CONT $(pidof pacemaker-based)")
     judge("hung", [f"{run.returncode}: {run.stdout}"] * (run.returncode != 2 or SILENT not in run.stdout))
-    run = quorum(3, "check --without .", ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"])
+    command = QUORUM
+    if len(QUORUM) == 1 and os.path.isfile(QUORUM[0]) and not os.path.exists(QUORUM[0] + ".dll"):
+        # The static binary may be in a private folder.
+        command = ["/run/quorum-for-all"]
+        cluster("exec", 3, "install", *QUORUM, *command)
+    run = cluster("exec", 3, "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", *command,
+                  "check", "--without", ".", "--timeout", "30s")
     judge("other user", [f"{run.returncode}: {run.stdout}{run.stderr}"] * (run.returncode != 0))
 
     settle()

@@ -13,6 +13,7 @@
 # arm64 on another machine also needs qemu-user-static, and tells the kernel to run its programs by it
 # (/proc/sys/fs/binfmt_misc), which stays so until the machine starts again.
 set -euo pipefail
+umask 022
 fail() { echo "make-root: $*" >&2; exit 1; }
 
 release=${1-}

@@ -61,8 +61,12 @@ internal sealed class RecordedCluster : IAsyncDisposable
         await _controller.JoinAsync("crmd\0");
     }
 
-    public Task<CommandResult> RunAsync(string command) => CommandProcess.EndAsync(CommandProcess.StartUnder(
-        Surroundings, [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
+    public Task<CommandResult> RunAsync(string command)
+    {
+        Requirement.Check(HidesTools ? Rights.WhyNoMounts : null, Assert.Ignore, Assert.Fail);
+        return CommandProcess.EndAsync(CommandProcess.StartUnder(
+            Surroundings, [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
+    }
 
     public async ValueTask DisposeAsync()
     {

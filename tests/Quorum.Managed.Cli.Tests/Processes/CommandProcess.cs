@@ -11,6 +11,9 @@ internal static class CommandProcess
     public static string? Other { get; } =
         Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? file : null;
 
+    // Every user may run it, and its path needs no quotes.
+    public static string PublicProgram => PublicCopy.Of(Other ?? Path.Combine(AppContext.BaseDirectory, "quorum"));
+
     public static string[] Command(params string[] args) =>
     [
         .. Other is { } file ? (string[])[file] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "quorum.dll")],

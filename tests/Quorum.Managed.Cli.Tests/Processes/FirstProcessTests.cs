@@ -16,8 +16,7 @@ public sealed class FirstProcessTests : IDisposable
     [SetUp]
     public void Listen()
     {
-        string? missing = Environment.UserName == "root" ? null : "unshare(2) needs root";
-        Requirement.Check(missing, Assert.Ignore, Assert.Fail);
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
         _path = Path.Combine(Path.GetTempPath(), "quorum-cli-" + Guid.NewGuid().ToString("N"));
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _listener.Bind(new UnixDomainSocketEndPoint(_path));

@@ -53,8 +53,7 @@ public sealed class LimitTests
     [TestCase("mount -t tmpfs -o size=64k none $new/shm", "no room")]
     public async Task Demo_names_what_is_wrong_with_the_shared_memory(string change, string expected)
     {
-        Requirement.Check(
-            Environment.IsPrivilegedProcess ? null : "needs root to mount", Assert.Ignore, Assert.Fail);
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
         string script = "new=$(mktemp -d) && mount -t tmpfs none $new && mkdir $new/shm && " +
             $"cp -a /dev/null /dev/zero /dev/urandom $new && {change} && mount --move $new /dev && rmdir $new && " +
             "exec \"$@\"";

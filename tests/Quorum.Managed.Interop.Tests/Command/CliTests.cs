@@ -86,7 +86,7 @@ public sealed class CliTests : CorosyncFixture
         AssertUnknown(await QuorumCli.RunAsync(cluster.Node(1), "status"), "Is corosync running");
     }
 
-    [Test]
+    [Test, Category(Lane.Private)]
     public async Task Status_of_a_refused_uid_works_after_the_command_that_the_refusal_names()
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });

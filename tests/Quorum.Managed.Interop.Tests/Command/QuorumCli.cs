@@ -11,8 +11,8 @@ internal static class QuorumCli
     private static readonly string? Other =
         Environment.GetEnvironmentVariable("QUORUM_TEST_COMMAND") is { Length: > 0 } file ? file : null;
 
-    /// <summary>The file that starts the command.</summary>
-    public static string Program { get; } = Other ?? Path.Combine(AppContext.BaseDirectory, "quorum");
+    /// <summary>The file that starts the command. Every user may run it.</summary>
+    public static string Program => PublicCopy.Of(Other ?? Path.Combine(AppContext.BaseDirectory, "quorum"));
 
     /// <summary>A file that a process of the command has mapped.</summary>
     public static string MappedFile { get; } = Path.GetFileName(Other) ?? "Quorum.Managed.dll";

@@ -13,34 +13,7 @@ public sealed class ContainerTests : CorosyncFixture
 {
     private const int User = 1000;
 
-    private static readonly string Copy = $"/var/tmp/quorum-sandbox-{Environment.ProcessId}";
-
-    // A sandbox has a /tmp of its own. Programs below the /tmp of the host are copied to where the sandbox sees them.
-    private static readonly Lazy<string> Programs = new(static () =>
-    {
-        if (!AppContext.BaseDirectory.StartsWith("/tmp/", StringComparison.Ordinal))
-        {
-            return AppContext.BaseDirectory;
-        }
-
-        foreach (string file in Directory.EnumerateFiles(AppContext.BaseDirectory, "*", SearchOption.AllDirectories))
-        {
-            string target = Path.Combine(Copy, Path.GetRelativePath(AppContext.BaseDirectory, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            File.Copy(file, target);
-        }
-
-        return Copy;
-    });
-
-    [OneTimeTearDown]
-    public void RemoveCopy()
-    {
-        if (Directory.Exists(Copy))
-        {
-            Directory.Delete(Copy, recursive: true);
-        }
-    }
+    private static string Program => PublicCopy.Of(Path.Combine(AppContext.BaseDirectory, "quorum"));
 
     [Test]
     public async Task Own_namespaces_with_the_hosts_network_and_shared_memory([Values] ClusterIpc ipc)
@@ -142,9 +115,9 @@ public sealed class ContainerTests : CorosyncFixture
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(options);
         CommandResult result = await cluster.Node(1).RunAsync(
             [
-                "env", $"QUORUM=dotnet {Path.Combine(Programs.Value, "quorum.dll")}",
+                "env", $"QUORUM={Program}",
                 .. environment.Select(variable => $"{variable.Name}={variable.Value}"),
-                "bash", Path.Combine(Programs.Value, "sandbox", script),
+                "bash", Path.Combine(Path.GetDirectoryName(Program)!, "sandbox", script),
             ]);
         TestContext.Out.WriteLine(result.Output + result.Error);
         Assert.That(result.ExitCode, Is.Zero, result.Error);

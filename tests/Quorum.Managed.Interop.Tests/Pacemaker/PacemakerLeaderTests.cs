@@ -34,7 +34,7 @@ public sealed class PacemakerLeaderTests
             Environment =
             {
                 ["PACEMAKER_DIR"] = $"{Path.GetTempPath()}/quorum-pacemaker-{Environment.ProcessId}",
-                ["PEER"] = $"dotnet {Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll")}",
+                ["PEER"] = PublicCopy.Of(Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer")),
             },
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

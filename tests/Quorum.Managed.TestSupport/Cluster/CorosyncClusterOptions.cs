@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Quorum.Managed.TestSupport;
 
@@ -64,7 +65,8 @@ public sealed record CorosyncClusterOptions
     public bool FileSystemSockets { get; init; }
 
     /// <summary>
-    /// Directories below /tmp that stay visible when <see cref="FileSystemSockets"/> makes it private.
+    /// Directories below /tmp that stay visible when <see cref="FileSystemSockets"/> makes it private. The .NET
+    /// runtime always does.
     /// </summary>
     public IReadOnlyList<string> KeepDirectories { get; init; } = [];
 
@@ -124,7 +126,8 @@ public sealed record CorosyncClusterOptions
         yield return new("CLUSTER_SHM", PrivateSharedMemory ? "private" : "shared");
         yield return new("CLUSTER_SHM_SIZE", SharedMemorySize ?? "");
         yield return new("CLUSTER_FSSOCK", FileSystemSockets ? "yes" : "no");
-        yield return new("CLUSTER_KEEP", string.Join(' ', KeepDirectories));
+        string runtime = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
+        yield return new("CLUSTER_KEEP", string.Join(':', [.. KeepDirectories, runtime]));
         yield return new("CLUSTER_CHROOT", Chroot ?? "");
         yield return new("CLUSTER_UIDS", string.Join(' ', Uids));
         yield return new("CLUSTER_TOKEN", TokenSetting);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Reflection;
 using System.Runtime.InteropServices;
 
 namespace Quorum.Managed.TestSupport;
@@ -11,9 +12,19 @@ namespace Quorum.Managed.TestSupport;
 /// </summary>
 public static class OtherUser
 {
+    private static readonly Lazy<Assembly[]> AllAssemblies = new(static () =>
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+            .Select(static path => Assembly.Load(Path.GetFileNameWithoutExtension(path))),
+    ]);
+
     /// <summary>Runs a function with these ids and supplementary groups; what it throws comes out unchanged.</summary>
     public static T Run<T>(uint uid, uint gid, IReadOnlyList<uint> groups, Func<T> function)
     {
+        // The other user may be unable to read the clone or the runtime. If that thread were the first to need an
+        // assembly, the runtime would remember the failure, and all later tests would fail too.
+        _ = AllAssemblies.Value;
         TaskCompletionSource<T> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Thread thread = new(() =>
         {
