@@ -29,8 +29,7 @@ public abstract class ExecFixture
     // The processes that were there before the test. To read their environment at each look would take long.
     private readonly HashSet<string> _older = [.. Directory.GetDirectories("/proc")];
 
-    private protected static string Program { get; } =
-        CommandProcess.Other ?? Path.Combine(AppContext.BaseDirectory, "quorum");
+    private protected static string Program => CommandProcess.PublicProgram;
 
     protected QuorumSimulator Simulator { get; private set; } = null!;
 
@@ -164,7 +163,7 @@ public abstract class ExecFixture
 
     // Ignored with the reason where this is not root; a failure on CI.
     private protected static void RequireRoot(string why) => Requirement.Check(
-        Environment.IsPrivilegedProcess ? null : "needs root " + why, Assert.Ignore, Assert.Fail);
+        Environment.IsPrivilegedProcess ? Rights.WhyNoOtherUser : "needs root " + why, Assert.Ignore, Assert.Fail);
 
     // As on a cluster of two nodes whose Pacemaker names this one. Null: it names it no more.
     private protected void Name(string election, string? key = "version=1 token=7 since=1")

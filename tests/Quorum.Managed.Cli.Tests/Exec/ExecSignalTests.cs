@@ -139,7 +139,7 @@ public sealed class ExecSignalTests : ExecFixture
     [Test]
     public async Task As_first_process_of_a_container_it_ends_on_sigterm([Values] bool running)
     {
-        RequireRoot("for a namespace of processes");
+        Requirement.Check(Rights.WhyNoNamespaces, Assert.Ignore, Assert.Fail);
 
         if (!running)
         {
