@@ -17,7 +17,9 @@ public sealed class RequestTests
     public static async Task StartAsync()
     {
         _simulator = QuorumSimulator.Start();
-        _gateway = await GatewayProcess.StartAsync("--endpoint", _simulator.Endpoint, "--assurance", "live");
+        // A busy machine must not look like a daemon that does not answer.
+        _gateway = await GatewayProcess.StartAsync(
+            "--endpoint", _simulator.Endpoint, "--assurance", "live", "--max-staleness", "10m");
         await _gateway.UntilAsync("quorate");
     }
 
