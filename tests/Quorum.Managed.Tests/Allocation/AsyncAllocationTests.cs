@@ -41,7 +41,8 @@ public class AsyncAllocationTests : AllocationFixture
         RawAnswerer answerer = StartAnswerer(needsPermit: true);
         long least = await LeastAsync(OneEach, async () =>
         {
-            long before = await StartAsync();
+            await Task.Yield();
+            long before = GC.GetTotalAllocatedBytes(precise: true);
             for (int i = 0; i < Calls; i++)
             {
                 ValueTask<bool> pending = Connection.GetQuorateAsync(token);
@@ -65,7 +66,8 @@ public class AsyncAllocationTests : AllocationFixture
         ValueTask<bool>[] pending = new ValueTask<bool>[8];
         long least = await LeastAsync(pending.Length * OneEach, async () =>
         {
-            long before = await StartAsync();
+            await Task.Yield();
+            long before = GC.GetTotalAllocatedBytes(precise: true);
             for (int i = 0; i < Calls; i++)
             {
                 for (int caller = 0; caller < pending.Length; caller++)
@@ -94,7 +96,8 @@ public class AsyncAllocationTests : AllocationFixture
         RawAnswerer answerer = StartAnswerer(needsPermit: true);
         long least = await LeastAsync(1, async () =>
         {
-            long before = await StartAsync();
+            await Task.Yield();
+            long before = GC.GetTotalAllocatedBytes(precise: true);
             ValueTask<bool> pending = Connection.GetQuorateAsync();
             // So long that no thread waits for the answer any more, but a timer.
             Quiet.For(TimeSpan.FromMilliseconds(8));
@@ -107,26 +110,22 @@ public class AsyncAllocationTests : AllocationFixture
     }
 
     // The rounds run on the pool, because a continuation that is posted to the runner's synchronization context
-    // allocates.
-    private static async Task<long> LeastAsync(long enough, Func<Task<long>> round)
-    {
-        long least = long.MaxValue;
-        long started = Stopwatch.GetTimestamp();
-        for (int i = 0; least >= enough && (i < Rounds || Stopwatch.GetElapsedTime(started) < Time); i++)
+    // allocates. Each yields before its count begins, because that makes the object of its own method. Nothing waits
+    // for a single round: on a busy machine, that wait would be set up while the round is already counting.
+    private static Task<long> LeastAsync(long enough, Func<Task<long>> round) => Wait.ForAsync(
+        Task.Run(async () =>
         {
-            least = Math.Min(least, await Wait.ForAsync(Task.Run(round)));
-        }
+            long least = long.MaxValue;
+            long started = Stopwatch.GetTimestamp();
+            for (int i = 0; least >= enough && (i < Rounds || Stopwatch.GetElapsedTime(started) < Time); i++)
+            {
+                least = Math.Min(least, await round());
+            }
 
-        return least;
-    }
-
-    // The first await that does not complete at once makes an object of the round's own method. It is made here, before
-    // the count begins.
-    private static async Task<long> StartAsync()
-    {
-        await Task.Yield();
-        return GC.GetTotalAllocatedBytes(precise: true);
-    }
+            return least;
+        }),
+        "the rounds",
+        Time + Wait.Bound);
 
     // An assertion would allocate.
     private static void ThrowIfCompleted(bool completed)
