@@ -41,6 +41,8 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
+            # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+            seLinuxOptions: {type: spc_t}
           readinessProbe:
             exec: {command: [/quorum, check, --timeout, 2s]}
             periodSeconds: 5

@@ -32,6 +32,8 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
+            # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+            seLinuxOptions: {type: spc_t}
           env:
             - {name: QUORUM_ENDPOINT, value: "unix:/run/corosync-sockets/quorum"}
           readinessProbe:

@@ -12,12 +12,17 @@ metadata:
   name: app-with-quorum
 spec:
   nodeSelector: {corosync: "true"}
+  # Longer than the application's time to stop. By default, Kubernetes kills it after 30 s, even in a drain.
+  terminationGracePeriodSeconds: 85
   hostNetwork: true
   dnsPolicy: ClusterFirstWithHostNet
   containers:
     - name: app
       image: localhost/app:latest
       imagePullPolicy: IfNotPresent
+      env:
+        # How long a .NET host waits for its work in a planned stop. quorum exec has --stop-grace for that.
+        - {name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "80"}
     - name: quorum
       image: localhost/quorum:latest
       imagePullPolicy: IfNotPresent
@@ -27,6 +32,8 @@ spec:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}
         seccompProfile: {type: RuntimeDefault}
+        # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+        seLinuxOptions: {type: spc_t}
       # Readiness, never liveness: see daemonset-host-network.yaml.
       readinessProbe:
         exec: {command: [/quorum, check, --timeout, 2s]}

@@ -10,10 +10,15 @@ metadata:
   name: app-with-quorum
 spec:
   nodeSelector: {corosync: "true"}
+  # Longer than the application's time to stop. By default, Kubernetes kills it after 30 s, even in a drain.
+  terminationGracePeriodSeconds: 85
   containers:
     - name: app
       image: localhost/app:latest
       imagePullPolicy: IfNotPresent
+      env:
+        # How long a .NET host waits for its work in a planned stop. quorum exec has --stop-grace for that.
+        - {name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "80"}
     - name: quorum
       image: localhost/quorum:latest
       imagePullPolicy: IfNotPresent
@@ -23,6 +28,8 @@ spec:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}
         seccompProfile: {type: RuntimeDefault}
+        # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+        seLinuxOptions: {type: spc_t}
       env:
         - {name: QUORUM_ENDPOINT, value: "unix:/run/corosync-sockets/quorum"}
       # Readiness, never liveness: see daemonset-host-network.yaml.

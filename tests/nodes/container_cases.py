@@ -14,6 +14,11 @@ KINDS = ("exec", "dotnet")
 FILES = {"docker": "compose.yaml", "podman": "billing.container"}
 # The containers have no other mount than /dev/shm, so the nodes mount their shared folder below it.
 SHARED = "/dev/shm/shared"
+# What people paste in to harden an image that changes its user.
+HARDENING = {
+    "docker": "    cap_drop: [ALL]\n    cap_add: [SETUID, SETGID]\n    security_opt: [no-new-privileges]\n",
+    "podman": "DropCapability=ALL\nAddCapability=SETUID SETGID\nNoNewPrivileges=true\n",
+}
 
 
 def for_each(*choices):
@@ -41,6 +46,18 @@ class Container(Program):
     def set_stop_time(self, seconds):
         (self.cluster.shared / "stop-time").write_text(str(seconds))
 
+    def append(self, **lines):
+        """Appends the lines that are given for this engine to its file."""
+        with (self.files / FILES[self.engine]).open("a") as file:
+            file.write(lines[self.engine])
+
+    def change_user_at_the_start(self):
+        """As the images of databases do with gosu."""
+        file = self.files / "service.sh"
+        change = "((EUID)) || exec setpriv --reuid 999 --regid 999 --clear-groups /service.sh"
+        file.write_text(file.read_text().replace("\n", f"\n{change}\n", 1))
+        return self
+
     def make_image(self, kind, variant="elected"):
         if kind == "dotnet":
             self.cluster.everywhere(f"{self.engine} load -i /shared/built/{variant}.tar")
@@ -59,8 +76,9 @@ class Container(Program):
             f'FROM {DEBIAN}\nCOPY service.sh /\nSTOPSIGNAL SIGWINCH\nENTRYPOINT ["/service.sh"]\n')
         return self.make_image("exec")
 
-    def start(self):
-        self.cluster.everywhere("cd /shared/files\n" + manual.block(PAGE, f"cp {FILES[self.engine]}"))
+    def start(self, option=""):
+        commands = manual.block(PAGE, f"cp {FILES[self.engine]}")
+        self.cluster.everywhere(f"cd /shared/files\n{commands.rstrip()} {option}")
 
     def enable(self):
         self.start()
@@ -71,6 +89,10 @@ class Container(Program):
         runs = f"systemctl is-active billing; {self.engine} ps -qf name=billing | grep ."
         until(lambda: node.succeeds(runs), f"the container is back after {step}")
 
+    def expect_no_failure(self):
+        for node in self.nodes:
+            assert "Failed with result" not in node.journal("billing"), node.journal("billing")
+
 
 def hand_over_when_docker_restarts(container):
     for step in ("systemctl restart docker", "systemctl stop docker; systemctl start docker"):
@@ -80,9 +102,13 @@ def hand_over_when_docker_restarts(container):
 
 def cut_off_a_leader_that_never_stops(container):
     container.set_stop_time("infinity")
+    job_has_ended = "flock --nonblock /shared/stop-time true"
     with container.handover("partition", finishes=False) as node:
+        node.run(f"{container.engine} exec --detach billing flock {SHARED}/stop-time sleep infinity")
+        node.until(f"! {job_has_ended}")
         node.machine("cut")
         until(lambda: container.leader() is not node, "another node leads")
+        assert node.succeeds(job_has_ended), "a job in the old leader's container runs beside the next leader"
         node.machine("heal")
 
 
@@ -96,8 +122,7 @@ def test_container_of_an_elected_leader_finishes_in_each_step(cluster, engine, k
     container.set_stop_time(75)
     with container.handover("reboot with a stop of 75 s") as node:
         STEPS["reboot"](node)
-    for node in cluster.nodes:
-        assert "Failed with result" not in node.journal("billing"), node.journal("billing")
+    container.expect_no_failure()
     cut_off_a_leader_that_never_stops(container)
 
 
@@ -115,6 +140,7 @@ def test_container_of_pacemakers_leader_finishes_in_each_step(cluster, engine, k
     for step in ("pcs resource move billing", "pcs cluster stop; pcs cluster start", "dpkg -i /srv/pacemaker_*.deb"):
         with container.handover(step) as node:
             node.run(step)
+    container.expect_no_failure()
     # The program must be dead before the resource's stop fails, which would have the node fenced.
     container.set_stop_time("infinity")
     with container.handover("standby", finishes=False) as node:
@@ -122,15 +148,15 @@ def test_container_of_pacemakers_leader_finishes_in_each_step(cluster, engine, k
 
 
 @for_each(ENGINES)
-def test_container_of_an_unchanged_image_runs_below_the_exec_of_the_node(cluster, engine):
+def test_container_of_an_unchanged_image_runs_hardened_below_the_exec_of_the_node(cluster, engine):
     cluster.boot()
-    container = Container(cluster, engine).make_image_without_exec()
-    with (container.files / FILES[engine]).open("a") as file:
-        if engine == "docker":
-            file.write(f"{manual.block(PAGE, 'entrypoint:')}    {manual.span(PAGE, 'stop_signal')}\n")
-        else:
-            file.write(f"{manual.block(PAGE, 'Entrypoint=')}{manual.span(PAGE, 'StopSignal')}\n")
-    container.enable()
+    container = Container(cluster, engine).change_user_at_the_start().make_image_without_exec()
+    container.append(docker=f"{manual.block(PAGE, 'entrypoint:')}    {manual.span(PAGE, 'stop_signal')}\n",
+                     podman=f"{manual.block(PAGE, '--entrypoint')}{manual.span(PAGE, '--stop-signal')}\n")
+    container.append(**HARDENING)
+    node = container.enable().leader()
+    assert node.run("ps -o uid= -C service.sh") == "999"
+    assert "warning" not in node.journal("billing"), node.journal("billing")
     with container.undisturbed():
         cluster.everywhere("dpkg -i /shared/built/new/quorum-managed_*.deb")
     for name in ("upgrade of corosync", "reboot"):
@@ -184,6 +210,53 @@ def test_container_that_waits_stops_cleanly_with_the_signals_of_postgresql_and_n
         until(lambda: node.journal("billing").count("still waiting") > before, "exec waits")
         node.run("systemctl stop billing")
         assert node.state("billing") == "inactive", node.journal("billing")
+
+
+@for_each(ENGINES)
+def test_container_starts_only_when_its_data_is_mounted(cluster, engine):
+    [node] = cluster.boot(1)
+    container = Container(cluster, engine, stop_time=0).make_image("exec")
+    # No target waits for a mount with nofail. This one waits for its server, which answers with the code in a pipe.
+    node.write("/etc/systemd/system/server.service",
+               "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c 'exit $$(cat /root/answer)'\n")
+    node.run("""mkfifo /root/answer; mkdir -p {/root/far,/srv/far}/'our data'; touch '/root/far/our data/rows'
+        echo /root/far /srv/far none bind,_netdev,nofail,x-systemd.requires=server.service >>/etc/fstab
+        systemctl daemon-reload""")
+    container.append(docker="      - /srv/far/our data:/data\n", podman="Volume=/srv/far/our data:/data\n")
+
+    def until_it_waits():
+        until(lambda: container.events() or node.show("server", "ActiveState") == "activating", "the unit waits")
+        assert not container.events(), "the program runs without its data"
+
+    container.start("--no-block")
+    until_it_waits()
+    node.run("echo 1 >/root/answer")
+    node.until("journalctl -u billing | grep -i 'dependency.* failed'")
+    node.run("systemctl start --no-block billing")
+    until_it_waits()
+    node.run("systemctl stop billing")
+    assert node.state("billing") == "inactive", node.journal("billing")
+    node.run("echo 0 >/root/answer; systemctl start billing")
+    container.until_started(node)
+    node.run(f"{engine} exec billing sh -c 'test -e /data/rows'")
+
+
+def test_container_of_docker_leaves_other_services_alone_and_survives_an_interrupted_update(cluster):
+    [node] = cluster.boot(1)
+    container = Container(cluster, "docker", stop_time=0).make_image("exec")
+    container.append(docker="  db: {image: localhost/db, network_mode: host, init: true, command: sleep infinity}\n"
+                            "  other: {image: localhost/missing}\n")
+    container.enable()
+    node.run(f"docker tag {DEBIAN} localhost/db; cd /etc/billing; docker compose up -d db")
+    database = node.run("docker ps -qf name=db")
+    node.run("docker tag localhost/billing localhost/db")
+    with container.restart(node):
+        node.run("systemctl restart corosync")
+    assert node.run("docker ps -qf name=db") == database != ""
+
+    # This is what newer releases of Compose leave if they are interrupted while they replace the container.
+    with container.restart(node):
+        node.run("systemctl stop billing; docker rename billing 0123456789ab_billing; systemctl start billing")
 
 
 def test_container_of_the_dotnet_sample_leads_as_uid_1654(cluster):

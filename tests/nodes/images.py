@@ -12,7 +12,7 @@ DEBIAN = "docker.io/library/debian:stable-slim"
 # Copies some of the node's programs and libraries, with the libraries that they need.
 BASE = """
     install -d -m 1777 /root/base/tmp; mkdir -p /root/base/{etc,root}; cp /etc/passwd /root/base/etc
-    files=$(ls /bin/{sh,bash,sleep,flock} /lib/*/lib{stdc++.so.6,ssl.so.3,dl.so.2,pthread.so.0,rt.so.1})
+    files=$(ls /bin/{sh,bash,sleep,flock,setpriv} /lib/*/lib{stdc++.so.6,ssl.so.3,dl.so.2,pthread.so.0,rt.so.1})
     cp --parents -L $({ echo "$files"; ldd $files | grep -o '/[^ :]*'; } | sort -u) /root/base
     """
 
