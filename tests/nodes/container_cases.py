@@ -231,7 +231,7 @@ def test_container_starts_only_when_its_data_is_mounted(cluster, engine):
     container.start("--no-block")
     until_it_waits()
     node.run("echo 1 >/root/answer")
-    node.until("journalctl -u billing | grep -i 'dependency.* failed'")
+    node.until("journalctl -u billing | grep -e 'Dependency failed' -e 'could not be mounted'")
     node.run("systemctl start --no-block billing")
     until_it_waits()
     node.run("systemctl stop billing")

@@ -123,6 +123,25 @@ public sealed partial class KubernetesTests
         }
     }
 
+    [TestCaseSource(nameof(Manifests))]
+    public void Containers_of_the_command_have_a_type_that_SELinux_lets_reach_corosync(string file)
+    {
+        YamlNode context = Containers(PodOf(file)).Single(IsOurs)["securityContext"];
+        Assert.That(context["seLinuxOptions"]["type"].ToString(), Is.EqualTo("spc_t"));
+    }
+
+    [TestCase("kubernetes/sidecar-host-network.yaml")]
+    [TestCase("kubernetes/sidecar-socket-directory.yaml")]
+    public void Application_has_over_a_minute_for_a_planned_stop(string file)
+    {
+        YamlMappingNode pod = PodOf(file);
+        string seconds = Environment(Containers(pod).Single(static each => !IsOurs(each)))
+            ["DOTNET_SHUTDOWNTIMEOUTSECONDS"];
+        Assert.That(
+            int.Parse(seconds, CultureInfo.InvariantCulture),
+            Is.GreaterThan(60).And.LessThan(Number(pod, "terminationGracePeriodSeconds")));
+    }
+
     // corosync's nodes are often those of the control plane, which are tainted.
     [TestCaseSource(nameof(DaemonSets))]
     public void Daemon_set_runs_on_nodes_of_the_control_plane(string manifest)
