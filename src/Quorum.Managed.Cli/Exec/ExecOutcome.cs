@@ -37,6 +37,7 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
         if (left.Count > 0)
         {
             ReportLeftover(left);
+            notify("exec ends. These processes are killed only if its container or unit ends with it");
             return options.NotEndedCode;
         }
 
@@ -47,7 +48,9 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
     {
         string why = left.Errno == 0
             ? "it does not react to SIGKILL"
-            : Marshal.GetPInvokeErrorMessage(left.Errno);
+            : Marshal.GetPInvokeErrorMessage(left.Errno)
+                + ". To signal another user's process, even root needs CAP_KILL. Give exec that capability, or run it "
+                + "as that user";
         notify($"{left.Count} process(es) of the command could not be ended and still run, " +
             $"such as {left.ExamplePid}: {why}");
     }

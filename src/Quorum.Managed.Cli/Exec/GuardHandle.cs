@@ -1,3 +1,6 @@
+using System.Globalization;
+using Quorum.Managed.Ipc;
+
 namespace Quorum.Managed.Cli;
 
 // exec's side of its guard: what exec asks it to do, and what exec does itself when the guard was killed, was stopped or
@@ -32,6 +35,7 @@ internal sealed unsafe class GuardHandle
     // Whether the guard has reported that it ends the command, or that it has.
     private bool _hasAnswered;
     private Moment _preparedAt = Libc.Now;
+    private string? _withoutGroup;
 
     // start: starts a guard, or throws IOException.
     public GuardHandle(Func<(int Pid, Channel Channel)> start, ExecOptions options, Action<string> notify)
@@ -58,6 +62,9 @@ internal sealed unsafe class GuardHandle
 
     // The command's pid, and the number of its group.
     public int Command { get; private set; }
+
+    // Says this once, before the command starts, if it turns out that the command has no control group.
+    public void WarnWithoutGroup(string warning) => _withoutGroup = warning;
 
     public void Send(GuardMessage message) => _ = _channel.Send(message);
 
@@ -157,6 +164,12 @@ internal sealed unsafe class GuardHandle
         {
             Command = received.Pid;
             IsReady = true;
+            if (_withoutGroup is { } warning && !CommandGroup.Contains(_pid, Command))
+            {
+                _notify(warning);
+            }
+
+            _withoutGroup = null;
         }
         else if (received.Word == GuardWord.Killed)
         {
@@ -195,6 +208,7 @@ internal sealed unsafe class GuardHandle
         }
 
         Leftover? left = _schedule.Kill(now, Command);
+        _ = KillRefusedByGroup();
         if (IsGone)
         {
             ReportKill("the guard process was ended, killing the command with SIGKILL at once");
@@ -216,6 +230,18 @@ internal sealed unsafe class GuardHandle
         while (pid > 0);
 
         return pid == NoChild ? default(Leftover) : left;
+    }
+
+    // Once SIGKILL was sent, sends it again. Returns the processes that exec may not kill in any way, or null.
+    public Leftover? KillAgain()
+    {
+        if (!_hasReportedKill)
+        {
+            return null;
+        }
+
+        _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, below: IsGone ? null : _pid);
+        return KillRefusedByGroup() ?? (IsHiddenAndRefused() ? new Leftover(1, Command, Errno.EPERM) : null);
     }
 
     // Whether TakeOver has left only the guard, which needs a processor even to die.
@@ -300,12 +326,36 @@ internal sealed unsafe class GuardHandle
         {
             // exec can have other children, such as the reader of its output: those of the shell that became exec.
             _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, below: _pid);
+            _ = KillRefusedByGroup();
             if (_tree.HasFound)
             {
                 ReportKill(_schedule.ReportAt(now, _time.DeadAt, _hasFirstEnded).Text);
             }
         }
     }
+
+    // The control group reaches processes for which the last SIGKILL was refused, unless they have left it.
+    // Returns those that it does not reach, or null.
+    private Leftover? KillRefusedByGroup()
+    {
+        if (_tree.Leftover.Errno == 0)
+        {
+            return null;
+        }
+
+        int[] living = _tree.Living.ToArray();
+        int[] members = [.. living.Where(process => CommandGroup.Contains(_pid, process))];
+        int[] others = members.Length > 0 && CommandGroup.KillFor(_pid) ? [.. living.Except(members)] : living;
+        int[] refused = [.. others.Where(static process => Libc.Kill(process, SignalNumber.Kill) == -Errno.EPERM)];
+        return refused.Length > 0 ? new Leftover(refused.Length, refused[0], Errno.EPERM) : null;
+    }
+
+    // With hidepid, /proc does not show another user's processes. Only the first one is known then.
+    private bool IsHiddenAndRefused() => Command > 1
+        && !_hasFirstEnded
+        && !File.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{Command}/stat"))
+        && Libc.Kill(Command, SignalNumber.None) == -Errno.EPERM
+        && !CommandGroup.KillFor(_pid);
 
     // Once for each run of the command, although exec and the guard may both send SIGKILL, and many times.
     private void ReportKill(string line)

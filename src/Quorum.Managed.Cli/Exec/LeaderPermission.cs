@@ -83,6 +83,10 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
     // The end of a term is a fixed time after the reading of the clock, so it is compared with the reading before.
     public override bool CanStart(TimeSpan held) => _end is not { } end || Plan.CanStart(end - _now);
 
+    // An elected term that is lost is never renewed. One that is only near its end may be.
+    public override bool IsEnding(Moment next) =>
+        base.IsEnding(next) || (_end is not null && _term is { Lasts: false });
+
     // The election's own message would name the grace that it was given, which includes KillTime.
     public override string? Refusal(Moment now)
     {

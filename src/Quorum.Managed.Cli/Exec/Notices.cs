@@ -52,9 +52,9 @@ internal sealed unsafe class Notices
     }
 
     // Waits until everything is written, but not for long.
-    public void Finish()
+    public void Finish(int timeoutMilliseconds = FinishTimeoutMilliseconds)
     {
-        long end = Environment.TickCount64 + FinishTimeoutMilliseconds;
+        long end = Environment.TickCount64 + timeoutMilliseconds;
         lock (_lines)
         {
             while ((_lines.Count > 0 || _writing) && end > Environment.TickCount64)

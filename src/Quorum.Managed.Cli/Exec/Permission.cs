@@ -57,6 +57,9 @@ internal abstract class Permission : IDisposable
     // Whether a command can start now, when the permission has been held for this time.
     public abstract bool CanStart(TimeSpan held);
 
+    // Whether other nodes may soon act, whatever exec does. next: when exec will look again.
+    public virtual bool IsEnding(Moment next) => RunTime.DeadAt <= next;
+
     // Why a command can never start with these options, or null.
     public virtual string? Refusal(Moment now) => null;
 

@@ -32,5 +32,5 @@ internal sealed class StallWatch(Moment start)
 
     private static string Describe(TimeSpan stall) =>
         $"exec itself did not run for {Durations.Format(stall)}: it was suspended, this machine is overloaded, or "
-        + "the command has used up a CPU limit that it shares with exec";
+        + "the command has used up a CPU limit or a MemoryHigh= that it shares with exec";
 }

@@ -241,6 +241,10 @@ internal static unsafe partial class Libc
     // Any child: its pid, zero if none has changed, or minus the error number.
     public static int Waitpid(int* status, int options) => Waitpid(-1, status, options);
 
+    // Ends this process without running any handler.
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    public static partial void Exit(int code);
+
     // Returns only on failure.
     [LibraryImport("libc", EntryPoint = "execve")]
     public static partial void Execve(byte* path, byte** arguments, byte** environment);

@@ -61,6 +61,24 @@ public sealed class ExecLimitTests : ExecFixture
                 : Does.Not.Contain("warning"));
     }
 
+    // Plain files cover a mount of cgroup v2, because this machine's controllers may belong to v1.
+    [TestCase("--strict", 1)]
+    [TestCase("--leader=billing", 1)]
+    [TestCase("", 0)]
+    public async Task Shared_limits_get_a_warning_each_if_the_command_must_run_alone(string option, int count)
+    {
+        RequireRoot("to mount");
+        Name("billing");
+        const string limited = "mount -t cgroup2 none $FOLDER && mount -t tmpfs none $FOLDER && "
+            + "echo 104857600 >$FOLDER/memory.high && echo 50000 100000 >$FOLDER/cpu.max && "
+            + "exec $QUORUM --restart $0 echo ran";
+        CommandResult end = await RunAsync("unshare", "--mount", "bash", "-c", limited, option);
+        Assert.That(end.ExitCode, Is.Zero, end.Error);
+        Assert.That(end.Output, Does.Contain("ran"));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*memory.high.*MemoryMax=.*exec.md"));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*CPU limit.*weight.*exec.md"));
+    }
+
     [Test]
     public async Task Too_few_processes_show_before_there_is_quorum()
     {

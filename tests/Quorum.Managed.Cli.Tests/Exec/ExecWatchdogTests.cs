@@ -19,7 +19,7 @@ public sealed class ExecWatchdogTests : ExecFixture
         exec.Signal(Continue);
         CommandResult end = await EndAsync(exec);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
-        Assert.That(end.Error, Does.Contain("exec itself did not run for").And.Contain("CPU limit"));
+        Assert.That(end.Error, Does.Contain("exec itself did not run for").And.Contain("CPU limit or a MemoryHigh="));
         await NothingLivesAsync();
     }
 

@@ -109,6 +109,8 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
 
     public Leftover? TakeOver(Moment now) => null;
 
+    public Leftover? KillAgain() => null;
+
     // The command only gets SIGTERM from the service manager, and a further one changes nothing.
     public void Send(GuardMessage message)
     {

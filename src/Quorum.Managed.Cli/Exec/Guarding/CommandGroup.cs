@@ -67,13 +67,35 @@ internal sealed unsafe class CommandGroup
         }
     }
 
-    public void Kill()
+    // Whether the process is in the control group of the guard with this pid, or below it.
+    public static bool Contains(int guard, int process) =>
+        KernelFile.ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/cgroup")).Any(
+            line => line.StartsWith("0::/", StringComparison.Ordinal)
+                && line.Split('/').AsSpan().Contains(NameFor(guard)));
+
+    // Kills the processes in the control group of the guard with this pid. Returns false if that is not possible.
+    public static bool KillFor(int guard)
     {
-        byte one = (byte)'1';
-        _ = Libc.Write(_kill, &one, 1);
+        int file = Own() is { } own ? Open(Path.Combine(PathFor(own, guard), "cgroup.kill")) : -1;
+        if (file < 0)
+        {
+            return false;
+        }
+
+        bool isKilled = Kill(file);
+        Libc.Close(file);
+        return isKilled;
     }
 
+    public void Kill() => _ = Kill(_kill);
+
     public void Remove() => Remove(_path);
+
+    private static bool Kill(int file)
+    {
+        byte one = (byte)'1';
+        return Libc.Write(file, &one, 1) == 1;
+    }
 
     private static void Remove(string path)
     {
@@ -87,8 +109,9 @@ internal sealed unsafe class CommandGroup
         }
     }
 
-    private static string PathFor(string own, int guard) =>
-        Path.Combine(own, "quorum-exec-" + guard.ToString(CultureInfo.InvariantCulture));
+    private static string PathFor(string own, int guard) => Path.Combine(own, NameFor(guard));
+
+    private static string NameFor(int guard) => "quorum-exec-" + guard.ToString(CultureInfo.InvariantCulture);
 
     // The directory of the control group of this process.
     private static string? Own()

@@ -27,6 +27,9 @@ internal sealed unsafe class ProcessTree
     private int _refused;
     private int _error;
 
+    // How many processes are in _before: those that the last pass of SignalAll has seen.
+    private int _seen;
+
     public ProcessTree()
     {
         _pids = (int*)Touched(Most * sizeof(int));
@@ -57,12 +60,15 @@ internal sealed unsafe class ProcessTree
     // Whether the last SignalAll found a process.
     public bool HasFound => _found > 0;
 
+    // The descendants that still lived at the end of the last SignalAll.
+    public ReadOnlySpan<int> Living => new(_before, _seen);
+
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
     // what a command starts for its clean-up. Without /proc, the group is signalled.
     // below: signals only the descendants of this child.
     public void SignalAll(SignalNumber signal, int group, bool repeat, int? below = null)
     {
-        _refused = _error = _found = _example = 0;
+        _refused = _error = _found = _example = _seen = 0;
         if (!CanRead)
         {
             int result = group > 1 ? Libc.Kill(-group, signal) : 0;
@@ -70,7 +76,6 @@ internal sealed unsafe class ProcessTree
             return;
         }
 
-        int seen = 0;
         for (int pass = 0; pass < (repeat ? MostPasses : 1); pass++)
         {
             Read(below ?? _root);
@@ -83,7 +88,7 @@ internal sealed unsafe class ProcessTree
                     continue;
                 }
 
-                if (Find(_before, seen, _pids[i]) < 0)
+                if (Find(_before, _seen, _pids[i]) < 0)
                 {
                     added++;
                     Signal(_pids[i], signal);
@@ -94,7 +99,7 @@ internal sealed unsafe class ProcessTree
             }
 
             new ReadOnlySpan<int>(_pids, descendants).CopyTo(new Span<int>(_before, Most));
-            seen = descendants;
+            _seen = descendants;
             if (added == 0)
             {
                 return;

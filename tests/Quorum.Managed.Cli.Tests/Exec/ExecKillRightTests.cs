@@ -1,0 +1,123 @@
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Cli.Tests;
+
+// exec is root without CAP_KILL, as in a hardened container, and its command becomes another user.
+public sealed class ExecKillRightTests : ExecFixture
+{
+    private const string AsOtherUser = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
+    private const string Sleeps = "sh -c 'echo start $$; exec sleep 1000'";
+    private const string StopsExec = "read -r line; kill $(cut -d' ' -f4 /proc/$PPID/stat); wait";
+    private const string Warning = "warning: .*neither CAP_KILL nor a control group.*Add CAP_KILL";
+
+    // The first process of a PID namespace, which ends with exec. The control groups are read-only.
+    private const string Container = """
+        exec unshare --pid --fork --kill-child --mount-proc bash -c '
+            findmnt -nlt cgroup2 -o TARGET | xargs -rn1 mount -o remount,bind,ro
+            "$@"; exit' bash "$@"
+        """;
+
+    private static readonly string[] WithoutKill = ["setpriv", "--bounding-set=-kill"];
+
+    private readonly string _name = "test-" + Guid.NewGuid().ToString("N");
+
+    [SetUp]
+    public void RequireNamespaces() => RequireRoot("to drop a capability and to make namespaces");
+
+    [TearDown]
+    public void DeleteMemory() => File.Delete("/dev/shm/quorum_managed.election." + _name);
+
+    [TestCase("--leader", "exec " + AsOtherUser + Sleeps)]
+    [TestCase("--leader", AsOtherUser + Sleeps + " & wait")]
+    [TestCase("--strict", "exec " + AsOtherUser + Sleeps)]
+    public async Task Refused_sigkill_ends_the_container_when_the_lease_ends(string option, string script)
+    {
+        await using NodeProcess exec = InContainer([.. WithoutKill, .. Alone(option, script)]);
+        await StartedAsync(exec);
+        LoseQuorum();
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(125), end.Error);
+        Assert.That(end.Error, Does.Match("not permitted.*CAP_KILL").And.Contain("so exec ends at once"));
+        Assert.That(end.Error, Does.Not.Contain("exec waits"));
+        Assert.That(end.Error.Split('\n'), Has.One.Match(Warning));
+        await NothingLivesAsync();
+    }
+
+    [Test]
+    public async Task Planned_stop_keeps_the_lead_until_the_lease_ends()
+    {
+        await using NodeProcess exec = InContainer(
+            [.. WithoutKill, .. Alone("--leader", AsOtherUser + Sleeps + " & " + StopsExec)]);
+        await StartedAsync(exec);
+        await exec.WriteLineAsync("stop");
+        await SaysAsync(exec, "only while this node can renew its lease");
+        await using NodeProcess next = Exec("echo ran", "--leader", _name);
+        await SaysAsync(next, "still waiting for leadership");
+        Assert.That((exec.HasExited, next.TryReadLine()), Is.EqualTo((false, (string?)null)), exec.Error);
+        LoseQuorum();
+        Assert.That((await EndAsync(exec)).ExitCode, Is.EqualTo(125), exec.Error);
+    }
+
+    // The resource agent waits for exec, and Pacemaker then fences the node.
+    [Test]
+    public async Task Leader_that_Pacemaker_names_keeps_waiting()
+    {
+        Name(_name);
+        await using NodeProcess exec = InContainer(
+            [.. WithoutKill, .. Alone("--leader", "exec " + AsOtherUser + Sleeps)]);
+        await StartedAsync(exec);
+        Name(_name, key: null);
+        await SaysAsync(exec, "exec waits until they have ended, because another node could act otherwise");
+        Assert.That(exec.HasExited, Is.False);
+    }
+
+    [Test]
+    public async Task Control_group_ends_the_command_without_the_capability([Values] bool guardDies)
+    {
+        await using NodeProcess exec = Start([.. WithoutKill, .. Alone("--leader", "exec " + AsOtherUser + Sleeps)]);
+        int command = await StartedAsync(exec);
+        string groups = await File.ReadAllTextAsync($"/proc/{command}/cgroup");
+        if (!groups.Contains("quorum-exec-", StringComparison.Ordinal))
+        {
+            Assert.Ignore("needs a writable cgroup v2 with cgroup.kill");
+        }
+
+        if (guardDies)
+        {
+            Kill(GuardOf(exec), NodeProcess.Kill);
+        }
+        else
+        {
+            LoseQuorum();
+        }
+
+        await GoneAsync(command);
+        exec.Signal(NodeProcess.Terminate);
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.Error, Does.Not.Contain("CAP_KILL"));
+    }
+
+    [TestCase("--strict", "-kill", "true", 1)]
+    [TestCase("", "-kill", "true", 0)]
+    [TestCase("--strict", "-chown", "true", 0)]
+    [TestCase("--strict", "-kill,-setuid", "true", 0)]
+    [TestCase("--strict", "-kill,-setuid", "sudo", 1)]
+    public async Task Warning_comes_if_the_command_must_run_alone_and_can_get_out_of_reach(
+        string option, string dropped, string program, int count)
+    {
+        string path = await ScriptAsync(program, "#!/bin/sh\n");
+        string[] options = option is "" ? [] : [option, "--restart"];
+        await using NodeProcess exec = InContainer(["setpriv", "--bounding-set=" + dropped, .. Words(options, path)]);
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.Zero, end.Error);
+        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*CAP_KILL.*exec itself as that user"));
+    }
+
+    private string[] Alone(string option, string script) => Words(
+        [.. option is "--leader" ? [option, _name] : (string[])[option], "--restart", "--grace", "100ms"],
+        "sh",
+        "-c",
+        script);
+
+    private NodeProcess InContainer(string[] words) => InShell(Container, words);
+}
