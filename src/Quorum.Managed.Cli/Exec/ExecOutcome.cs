@@ -18,6 +18,9 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
         Status = null;
     }
 
+    // A command that has ended by itself keeps its exit code, even if the processes that it left meet a loss.
+    public void OnLost() => IsLost |= Status is null;
+
     // The status of wait(2).
     public void OnEnded(int status) => Status = (status & 0x7F) is var signal && signal != 0
         ? ExitCodes.For((SignalNumber)signal)

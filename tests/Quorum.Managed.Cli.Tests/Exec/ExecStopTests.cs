@@ -209,6 +209,43 @@ public sealed class ExecStopTests : ExecFixture
         await NothingLivesAsync();
     }
 
+    // The filter writes only after the command's end. A busy machine can keep it from that for half a second.
+    [Test]
+    public async Task Last_lines_of_a_failing_command_pass_its_filter_unless_that_takes_half_a_second()
+    {
+        const string script = "exec > >(lines=$(cat); sleep 0.05; echo $lines); echo FATAL; echo $EPOCHREALTIME >&2; "
+            + "exit 3";
+        CommandResult end = await RunAsync(
+            "bash", "-c", "LC_ALL=C $QUORUM bash -c \"$0\"; echo code $? >&2; LC_ALL=C; echo $EPOCHREALTIME >&2", script);
+        double[] times =
+        [
+            .. end.Error.Split('\n').Where(static line => line is [>= '0' and <= '9', ..])
+                .Select(static line => double.Parse(line, CultureInfo.InvariantCulture)),
+        ];
+        bool isComplete = end.Output is "FATAL\n" && !end.Error.Contains("left processes", StringComparison.Ordinal);
+        Assert.That(isComplete || times[1] - times[0] >= 0.5, end.Error);
+        Assert.That(end.Error, Does.Contain("code 3"));
+    }
+
+    [Test]
+    public async Task Command_that_has_failed_keeps_its_code_if_a_loss_or_a_stop_meets_what_it_left(
+        [Values] bool loss, [Values("all", "mixed")] string mode)
+    {
+        await using NodeProcess exec = Start(Words(
+            ["--restart", "--grace", "1h", "--kill-mode", mode],
+            "bash",
+            "-c",
+            "sh -c \"$0\" & read -r line; exit 3",
+            Obedient));
+        int left = await StartedAsync(exec);
+        int first = ParentOf(left);
+        await exec.WriteLineAsync("fail");
+        await Wait.UntilAsync(() => StateOf(first) == 'X' && !Directory.Exists($"/proc/{first}"), "its end");
+        Stop(exec, loss);
+        CommandResult end = await EndAsync(exec);
+        Assert.That((end.ExitCode, end.Output), Is.EqualTo((3, "term\n")), end.Error);
+    }
+
     [Test]
     public async Task Loss_right_after_the_start_leaves_nothing([Range(1, 8)] int attempt)
     {

@@ -12,6 +12,10 @@ internal sealed unsafe class Guard(
     private static readonly TimeSpan SuspendedInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
 
+    // How long processes may outlive the first one before they get SIGTERM. A filter such as tee needs that time for
+    // the last lines of a command that fails.
+    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(500);
+
     private Phase _phase;
     private bool _execGone;
     private RunTime _time;
@@ -20,6 +24,7 @@ internal sealed unsafe class Guard(
     private bool _hasEnded;
     private bool _couldNotStart;
     private bool _wasStarted;
+    private Moment _endedAt;
 
     private bool _isSuspended;
 
@@ -46,13 +51,7 @@ internal sealed unsafe class Guard(
     {
         get
         {
-            Moment due = _phase switch
-            {
-                Phase.Running when !_isSuspended || options.IsStrict => Earlier(_time.TermAt, _time.DeadAt),
-                Phase.Ending when !IsKilling => Earlier(
-                    _isLost ? schedule.KillAt : Earlier(schedule.KillAt, _time.TermAt), _time.DeadAt),
-                _ => RunTime.Never,
-            };
+            Moment due = Earlier(Deadline, LingerEnd);
             return due == RunTime.Never ? null : due;
         }
     }
@@ -69,6 +68,17 @@ internal sealed unsafe class Guard(
     public KillReport? UnreportedKill { get; private set; }
 
     private bool IsKilling => _phase == Phase.Ending && schedule.IsKilling;
+
+    // When the command's time to run, or its time to stop, is over.
+    private Moment Deadline => _phase switch
+    {
+        Phase.Running when !_isSuspended || options.IsStrict => Earlier(_time.TermAt, _time.DeadAt),
+        Phase.Ending when !IsKilling => Earlier(
+            _isLost ? schedule.KillAt : Earlier(schedule.KillAt, _time.TermAt), _time.DeadAt),
+        _ => RunTime.Never,
+    };
+
+    private Moment LingerEnd => _phase == Phase.Running && _hasEnded ? _endedAt + LingerTime : RunTime.Never;
 
     public void Handle(GuardMessage message)
     {
@@ -187,10 +197,6 @@ internal sealed unsafe class Guard(
         {
             Finish(default);
         }
-        else if (_hasEnded && _phase == Phase.Running)
-        {
-            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind);
-        }
         else if (_hasEnded && _phase == Phase.Ending && !IsKilling && _lastForAll == SignalNumber.None)
         {
             SignalCommand(SignalNumber.Terminate, Reach.Everyone);
@@ -205,13 +211,18 @@ internal sealed unsafe class Guard(
             SignalAll(SignalNumber.Stop, repeat: true);
         }
 
-        if ((_phase == Phase.Running && now >= Due)
+        if ((_phase == Phase.Running && now >= Deadline)
             || (_phase == Phase.Ending && !IsKilling && now >= _time.TermAt))
         {
             Lose(EndCause.TimeIsOver);
         }
 
-        if (_phase == Phase.Ending && (IsKilling || now >= Due))
+        if (now >= LingerEnd)
+        {
+            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind);
+        }
+
+        if (_phase == Phase.Ending && (IsKilling || now >= Deadline))
         {
             Kill(now);
         }
@@ -253,7 +264,7 @@ internal sealed unsafe class Guard(
         _hasEnded = _couldNotStart = _isSuspended = _isLost = false;
         _lastForAll = SignalNumber.None;
         _phase = Phase.Running;
-        _wasStarted = !(Libc.Now >= Due);
+        _wasStarted = Libc.Now < Deadline;
         if (_wasStarted)
         {
             child.Start(token);
@@ -300,7 +311,9 @@ internal sealed unsafe class Guard(
 
         _phase = Phase.Ending;
         _isSuspended = false;
-        SignalCommand(signal, reach);
+
+        // What the first process has left always gets SIGTERM.
+        SignalCommand(_hasEnded ? SignalNumber.Terminate : signal, _hasEnded ? Reach.Everyone : reach);
         schedule.Begin(
             Libc.Now, _isLost ? options.Grace : options.StopGrace, _isLost ? KillCause.Grace : KillCause.StopGrace);
         _ = exec.Send(GuardMessage.Ending(cause));
@@ -349,6 +362,7 @@ internal sealed unsafe class Guard(
         }
 
         _hasEnded = true;
+        _endedAt = Libc.Now;
     }
 
     private void Finish(Leftover left)
