@@ -18,6 +18,9 @@ internal sealed record ExecOptions(
     int? TimeoutCode,
     int NotEndedCode)
 {
+    // Whether the guard locks its memory, because it shares a memory.high with the command.
+    public bool LocksMemory { get; init; }
+
     // After a loss of quorum all processes get SIGTERM at once, because time is short and each of them may do harm.
     public bool LossToAll => KillMode != Cli.KillMode.Mixed;
 

@@ -1,29 +1,37 @@
 namespace Quorum.Managed.Cli;
 
-// Finds the limits of control groups that exec shares with the command. When the command has used one up, the kernel
-// holds up exec and the guard too. Control groups above the root of a container cannot be seen.
-internal static class SharedLimits
+// The limits of control groups that exec shares with the command. When the command has used one up, the kernel holds
+// up exec and the guard too. Memory and Cpu: the nearest file that sets such a limit, or null. Control groups above the
+// root of a container cannot be seen.
+internal sealed record SharedLimits(string? Memory, string? Cpu)
 {
     private const string Consequence = "When the command uses it up, exec is held up too, and may stop the command "
         + "only after another node has taken over. ";
 
     private const string Recipe = "or limit only the command: see \"Limit only the program\" in the manual's exec.md.";
 
-    // At most one warning for memory and one for CPU time. proc: the folder of this process in /proc.
-    public static IEnumerable<string> Warnings(string proc = "/proc/self")
+    // proc: the folder of this process in /proc.
+    public static SharedLimits Read(string proc = "/proc/self")
     {
         string[] groups = KernelFile.ReadLines(proc + "/cgroup");
         string[] mounts = KernelFile.ReadLines(proc + "/mountinfo");
         string[] unified = [.. Folders(groups, mounts, controller: "")];
-        if (FindLimit(unified, "memory.high") is { } memory)
+        return new SharedLimits(
+            FindLimit(unified, "memory.high"),
+            FindLimit(unified, "cpu.max") ?? FindLimit(Folders(groups, mounts, "cpu"), "cpu.cfs_quota_us"));
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        if (Memory is not null)
         {
-            yield return $"exec shares a memory limit with the command ({memory}). {Consequence}Replace MemoryHigh= "
+            yield return $"exec shares a memory limit with the command ({Memory}). {Consequence}Replace MemoryHigh= "
                 + $"with MemoryMax=, {Recipe}";
         }
 
-        if ((FindLimit(unified, "cpu.max") ?? FindLimit(Folders(groups, mounts, "cpu"), "cpu.cfs_quota_us")) is { } cpu)
+        if (Cpu is not null)
         {
-            yield return $"exec shares a CPU limit with the command ({cpu}). {Consequence}Replace CPUQuota=, --cpus "
+            yield return $"exec shares a CPU limit with the command ({Cpu}). {Consequence}Replace CPUQuota=, --cpus "
                 + $"or limits.cpu with a CPU weight or request, {Recipe}";
         }
     }

@@ -225,6 +225,13 @@ internal static unsafe partial class Libc
     // Descendants whose parent has ended become children of this process. Returns false if the kernel refuses.
     public static bool AdoptOrphans() => Prctl(SetChildSubreaper, 1) == 0;
 
+    // Keeps each page of this process in memory once it was used. Does nothing without CAP_IPC_LOCK or a high limit.
+    public static void LockMemory()
+    {
+        const int currentOnFault = 1 | 4; // MCL_CURRENT | MCL_ONFAULT
+        _ = Mlockall(currentOnFault);
+    }
+
     // The name that ps and killall show. Ends with a zero byte.
     public static void SetName(ReadOnlySpan<byte> name)
     {
@@ -325,6 +332,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     private static partial int Prctl(int option, nint argument);
+
+    [LibraryImport("libc", EntryPoint = "mlockall")]
+    private static partial int Mlockall(int flags);
 
     [LibraryImport("libc", EntryPoint = "prlimit")]
     private static partial int Prlimit(int process, int resource, ulong* limits, ulong* before);

@@ -45,7 +45,7 @@ public sealed class SharedLimitsTests
     }
 
     [Test]
-    public void Missing_proc_gets_no_warning() => Assert.That(SharedLimits.Warnings(_folder), Is.Empty);
+    public void Missing_proc_gets_no_warning() => Assert.That(SharedLimits.Read(_folder).Warnings(), Is.Empty);
 
     private string[] Warnings(string own, string root)
     {
@@ -56,7 +56,7 @@ public sealed class SharedLimitsTests
             37 36 0:33 {root} {point}/v1 ro,nosuid shared:9 master:2 - cgroup cgroup rw,cpu,cpuacct
             38 36 0:34 {root} {point}/v2 ro,nosuid - cgroup2 cgroup2 rw,nsdelegate
             """);
-        return [.. SharedLimits.Warnings(_folder)];
+        return [.. SharedLimits.Read(_folder).Warnings()];
     }
 
     private void Write(string file, string text)

@@ -236,6 +236,7 @@ internal sealed unsafe class Guard(
     private void Kill(Moment now)
     {
         bool isFirst = !IsKilling;
+        KillWithoutMemory();
         Leftover? left = schedule.Kill(now, child.Pid);
         if (isFirst && _wasStarted)
         {
@@ -248,6 +249,19 @@ internal sealed unsafe class Guard(
         if (left is not null && !(_execGone && _held >= 0))
         {
             Finish(left.Value);
+        }
+    }
+
+    // Above memory.high, the kernel suspends a process for up to 2 s whenever it takes memory for it, as for a file of
+    // /proc or a message. These calls need none. They miss only processes that have left both groups.
+    private void KillWithoutMemory()
+    {
+        schedule.KillControlGroup();
+
+        // After the end of the first process, its number can become that of another group.
+        if (child.Pid > 1 && _wasStarted && !_hasEnded)
+        {
+            _ = Libc.Kill(-child.Pid, SignalNumber.Kill);
         }
     }
 
@@ -322,10 +336,12 @@ internal sealed unsafe class Guard(
     // Asks the first process to end, or every process. What the first one leaves behind is asked when it has ended.
     private void SignalCommand(SignalNumber signal, Reach reach)
     {
+        // Reading /proc must not delay SIGKILL. A command that was suspended may get a new time with the next message.
+        Moment deadAt = _isLost || Libc.Now < _time.DeadAt ? _time.DeadAt : RunTime.Never;
         if (reach == Reach.Everyone)
         {
             _lastForAll = signal;
-            SignalAll(signal, repeat: false);
+            tree.SignalAll(signal, child.Pid, repeat: false, until: deadAt);
         }
         else if (child.Pid > 1 && !_hasEnded)
         {
@@ -333,7 +349,11 @@ internal sealed unsafe class Guard(
         }
 
         // A stopped process handles signals only after SIGCONT.
-        SignalAll(SignalNumber.Continue, repeat: false);
+        tree.SignalAll(SignalNumber.Continue, child.Pid, repeat: false, until: deadAt);
+        if (Libc.Now >= deadAt)
+        {
+            KillWithoutMemory();
+        }
     }
 
     private void SignalAll(SignalNumber signal, bool repeat) => tree.SignalAll(signal, child.Pid, repeat);

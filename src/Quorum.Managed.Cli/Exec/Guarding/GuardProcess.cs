@@ -72,6 +72,12 @@ internal static unsafe class GuardProcess
         plan->GroupDescriptor = group?.Processes ?? -1;
 
         ProcessTree tree = new();
+        if (options.LocksMemory)
+        {
+            // The kernel would drop the guard's code when the command fills the memory, and be slow to read it again.
+            Libc.LockMemory();
+        }
+
         Rehearse(tree, plan, group, options);
         CommandChild child = new(plan);
         Guard guard = new(tree, exec, child, new KillSchedule(tree, group), options);
@@ -201,20 +207,23 @@ internal static unsafe class GuardProcess
 
 // Grace and StopGrace: from SIGTERM to SIGKILL, when quorum is lost and while there is quorum. Strict: also a suspended
 // command must be dead in time. LossToAll: without quorum every process is told at once. Exec: its pid, which the
-// environment may name.
-internal sealed record GuardOptions(TimeSpan Grace, TimeSpan StopGrace, bool IsStrict, bool LossToAll, int Exec)
+// environment may name. LocksMemory: as in ExecOptions.
+internal sealed record GuardOptions(
+    TimeSpan Grace, TimeSpan StopGrace, bool IsStrict, bool LossToAll, int Exec, bool LocksMemory)
 {
     // An argument of the guard's command line.
-    public string Text =>
-        string.Create(CultureInfo.InvariantCulture, $"{Grace.Ticks}:{StopGrace.Ticks}:{IsStrict}:{LossToAll}:{Exec}");
+    public string Text => string.Create(
+        CultureInfo.InvariantCulture, $"{Grace.Ticks}:{StopGrace.Ticks}:{IsStrict}:{LossToAll}:{Exec}:{LocksMemory}");
 
     public static GuardOptions Of(ExecOptions options) => new(
         options.Grace,
         options.StopGrace,
         options.Strict,
         options.LossToAll,
-        Libc.Getpid());
+        Libc.Getpid(),
+        options.LocksMemory);
 
+    // After an upgrade, an exec of an earlier release can start this guard, and gives it fewer parts.
     public static GuardOptions Parse(string text)
     {
         string[] parts = text.Split(':');
@@ -223,6 +232,7 @@ internal sealed record GuardOptions(TimeSpan Grace, TimeSpan StopGrace, bool IsS
             new TimeSpan(long.Parse(parts[1], CultureInfo.InvariantCulture)),
             bool.Parse(parts[2]),
             bool.Parse(parts[3]),
-            int.Parse(parts[4], CultureInfo.InvariantCulture));
+            int.Parse(parts[4], CultureInfo.InvariantCulture),
+            parts is [_, _, _, _, _, "True", ..]);
     }
 }

@@ -40,12 +40,14 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
     public KillReport ReportAt(Moment now, Moment deadAt, bool hasFirstEnded) =>
         new(deadAt < KillAt ? KillCause.Deadline : _cause, now - AskedAt, hasFirstEnded);
 
+    public void KillControlGroup() => group?.Kill();
+
     // Kills every process. To be called again and again, because a process may start others meanwhile. Returns null
     // until further calls are useless, and then what is left.
     public Leftover? Kill(Moment now, int command)
     {
         _giveUpAt ??= now + KillTime;
-        group?.Kill();
+        KillControlGroup();
         tree.SignalAll(SignalNumber.Kill, command, repeat: true);
         return now >= _giveUpAt ? tree.Leftover : null;
     }

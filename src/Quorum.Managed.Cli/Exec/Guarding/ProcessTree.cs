@@ -42,7 +42,7 @@ internal sealed unsafe class ProcessTree
         Proc.CopyTo(new Span<byte>(_path, Proc.Length));
         _path[Proc.Length] = 0;
         _directory = Libc.Opendir(_path);
-        Read(_root);
+        Read(_root, until: null);
         CanRead = _count > 0;
 
         // The first call binds the function, which takes memory.
@@ -66,7 +66,8 @@ internal sealed unsafe class ProcessTree
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
     // what a command starts for its clean-up. Without /proc, the group is signalled.
     // below: signals only the descendants of this child.
-    public void SignalAll(SignalNumber signal, int group, bool repeat, int? below = null)
+    // until: signals nobody if /proc has not been read by then.
+    public void SignalAll(SignalNumber signal, int group, bool repeat, int? below = null, Moment? until = null)
     {
         _refused = _error = _found = _example = _seen = 0;
         if (!CanRead)
@@ -78,7 +79,7 @@ internal sealed unsafe class ProcessTree
 
         for (int pass = 0; pass < (repeat ? MostPasses : 1); pass++)
         {
-            Read(below ?? _root);
+            Read(below ?? _root, until);
             int added = 0;
             int descendants = 0;
             for (int i = 0; i < _count; i++)
@@ -141,7 +142,7 @@ internal sealed unsafe class ProcessTree
     }
 
     // Reads all processes and marks those that descend from the root.
-    private void Read(int root)
+    private void Read(int root, Moment? until)
     {
         _count = 0;
         if (_directory == null)
@@ -153,6 +154,12 @@ internal sealed unsafe class ProcessTree
         byte* name;
         while ((name = Libc.Readdir(_directory)) != null)
         {
+            if (until is { } end && Libc.Now >= end)
+            {
+                _count = 0;
+                return;
+            }
+
             if (*name is >= (byte)'1' and <= (byte)'9' && _count < Most)
             {
                 ReadProcess(name);
