@@ -216,7 +216,7 @@ public sealed class ExecStopTests : ExecFixture
         const string script = "exec > >(lines=$(cat); sleep 0.05; echo $lines); echo FATAL; echo $EPOCHREALTIME >&2; "
             + "exit 3";
         CommandResult end = await RunAsync(
-            "bash", "-c", "LC_ALL=C $QUORUM bash -c \"$0\"; echo code $? >&2; LC_ALL=C; echo $EPOCHREALTIME >&2", script);
+            "bash", "-c", "export LC_ALL=C; $QUORUM bash -c \"$0\"; echo -e \"code $?\\n$EPOCHREALTIME\" >&2", script);
         double[] times =
         [
             .. end.Error.Split('\n').Where(static line => line is [>= '0' and <= '9', ..])
@@ -240,7 +240,7 @@ public sealed class ExecStopTests : ExecFixture
         int left = await StartedAsync(exec);
         int first = ParentOf(left);
         await exec.WriteLineAsync("fail");
-        await Wait.UntilAsync(() => StateOf(first) == 'X' && !Directory.Exists($"/proc/{first}"), "its end");
+        await Wait.UntilAsync(() => !Directory.Exists($"/proc/{first}"), "its end");
         Stop(exec, loss);
         CommandResult end = await EndAsync(exec);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((3, "term\n")), end.Error);
