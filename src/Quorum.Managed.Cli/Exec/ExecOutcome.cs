@@ -18,6 +18,9 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
         Status = null;
     }
 
+    // A command that has ended by itself keeps its exit code, even if the processes that it left meet a loss.
+    public void OnLost() => IsLost |= Status is null;
+
     // The status of wait(2).
     public void OnEnded(int status) => Status = (status & 0x7F) is var signal && signal != 0
         ? ExitCodes.For((SignalNumber)signal)
@@ -37,6 +40,7 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
         if (left.Count > 0)
         {
             ReportLeftover(left);
+            notify("exec ends. These processes are killed only if its container or unit ends with it");
             return options.NotEndedCode;
         }
 
@@ -47,7 +51,9 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
     {
         string why = left.Errno == 0
             ? "it does not react to SIGKILL"
-            : Marshal.GetPInvokeErrorMessage(left.Errno);
+            : Marshal.GetPInvokeErrorMessage(left.Errno)
+                + ". To signal another user's process, even root needs CAP_KILL. Give exec that capability, or run it "
+                + "as that user";
         notify($"{left.Count} process(es) of the command could not be ended and still run, " +
             $"such as {left.ExamplePid}: {why}");
     }

@@ -12,6 +12,10 @@ internal sealed unsafe class Guard(
     private static readonly TimeSpan SuspendedInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
 
+    // How long processes may outlive the first one before they get SIGTERM. A filter such as tee needs that time for
+    // the last lines of a command that fails.
+    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(500);
+
     private Phase _phase;
     private bool _execGone;
     private RunTime _time;
@@ -20,6 +24,7 @@ internal sealed unsafe class Guard(
     private bool _hasEnded;
     private bool _couldNotStart;
     private bool _wasStarted;
+    private Moment _endedAt;
 
     private bool _isSuspended;
 
@@ -46,13 +51,7 @@ internal sealed unsafe class Guard(
     {
         get
         {
-            Moment due = _phase switch
-            {
-                Phase.Running when !_isSuspended || options.IsStrict => Earlier(_time.TermAt, _time.DeadAt),
-                Phase.Ending when !IsKilling => Earlier(
-                    _isLost ? schedule.KillAt : Earlier(schedule.KillAt, _time.TermAt), _time.DeadAt),
-                _ => RunTime.Never,
-            };
+            Moment due = Earlier(Deadline, LingerEnd);
             return due == RunTime.Never ? null : due;
         }
     }
@@ -69,6 +68,17 @@ internal sealed unsafe class Guard(
     public KillReport? UnreportedKill { get; private set; }
 
     private bool IsKilling => _phase == Phase.Ending && schedule.IsKilling;
+
+    // When the command's time to run, or its time to stop, is over.
+    private Moment Deadline => _phase switch
+    {
+        Phase.Running when !_isSuspended || options.IsStrict => Earlier(_time.TermAt, _time.DeadAt),
+        Phase.Ending when !IsKilling => Earlier(
+            _isLost ? schedule.KillAt : Earlier(schedule.KillAt, _time.TermAt), _time.DeadAt),
+        _ => RunTime.Never,
+    };
+
+    private Moment LingerEnd => _phase == Phase.Running && _hasEnded ? _endedAt + LingerTime : RunTime.Never;
 
     public void Handle(GuardMessage message)
     {
@@ -187,10 +197,6 @@ internal sealed unsafe class Guard(
         {
             Finish(default);
         }
-        else if (_hasEnded && _phase == Phase.Running)
-        {
-            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind);
-        }
         else if (_hasEnded && _phase == Phase.Ending && !IsKilling && _lastForAll == SignalNumber.None)
         {
             SignalCommand(SignalNumber.Terminate, Reach.Everyone);
@@ -205,13 +211,18 @@ internal sealed unsafe class Guard(
             SignalAll(SignalNumber.Stop, repeat: true);
         }
 
-        if ((_phase == Phase.Running && now >= Due)
+        if ((_phase == Phase.Running && now >= Deadline)
             || (_phase == Phase.Ending && !IsKilling && now >= _time.TermAt))
         {
             Lose(EndCause.TimeIsOver);
         }
 
-        if (_phase == Phase.Ending && (IsKilling || now >= Due))
+        if (now >= LingerEnd)
+        {
+            End(SignalNumber.Terminate, Reach.Everyone, EndCause.LeftBehind);
+        }
+
+        if (_phase == Phase.Ending && (IsKilling || now >= Deadline))
         {
             Kill(now);
         }
@@ -225,6 +236,7 @@ internal sealed unsafe class Guard(
     private void Kill(Moment now)
     {
         bool isFirst = !IsKilling;
+        KillWithoutMemory();
         Leftover? left = schedule.Kill(now, child.Pid);
         if (isFirst && _wasStarted)
         {
@@ -237,6 +249,19 @@ internal sealed unsafe class Guard(
         if (left is not null && !(_execGone && _held >= 0))
         {
             Finish(left.Value);
+        }
+    }
+
+    // Above memory.high, the kernel suspends a process for up to 2 s whenever it takes memory for it, as for a file of
+    // /proc or a message. These calls need none. They miss only processes that have left both groups.
+    private void KillWithoutMemory()
+    {
+        schedule.KillControlGroup();
+
+        // After the end of the first process, its number can become that of another group.
+        if (child.Pid > 1 && _wasStarted && !_hasEnded)
+        {
+            _ = Libc.Kill(-child.Pid, SignalNumber.Kill);
         }
     }
 
@@ -253,7 +278,7 @@ internal sealed unsafe class Guard(
         _hasEnded = _couldNotStart = _isSuspended = _isLost = false;
         _lastForAll = SignalNumber.None;
         _phase = Phase.Running;
-        _wasStarted = !(Libc.Now >= Due);
+        _wasStarted = Libc.Now < Deadline;
         if (_wasStarted)
         {
             child.Start(token);
@@ -300,7 +325,9 @@ internal sealed unsafe class Guard(
 
         _phase = Phase.Ending;
         _isSuspended = false;
-        SignalCommand(signal, reach);
+
+        // What the first process has left always gets SIGTERM.
+        SignalCommand(_hasEnded ? SignalNumber.Terminate : signal, _hasEnded ? Reach.Everyone : reach);
         schedule.Begin(
             Libc.Now, _isLost ? options.Grace : options.StopGrace, _isLost ? KillCause.Grace : KillCause.StopGrace);
         _ = exec.Send(GuardMessage.Ending(cause));
@@ -309,10 +336,12 @@ internal sealed unsafe class Guard(
     // Asks the first process to end, or every process. What the first one leaves behind is asked when it has ended.
     private void SignalCommand(SignalNumber signal, Reach reach)
     {
+        // Reading /proc must not delay SIGKILL. A command that was suspended may get a new time with the next message.
+        Moment deadAt = _isLost || Libc.Now < _time.DeadAt ? _time.DeadAt : RunTime.Never;
         if (reach == Reach.Everyone)
         {
             _lastForAll = signal;
-            SignalAll(signal, repeat: false);
+            tree.SignalAll(signal, child.Pid, repeat: false, until: deadAt);
         }
         else if (child.Pid > 1 && !_hasEnded)
         {
@@ -320,7 +349,11 @@ internal sealed unsafe class Guard(
         }
 
         // A stopped process handles signals only after SIGCONT.
-        SignalAll(SignalNumber.Continue, repeat: false);
+        tree.SignalAll(SignalNumber.Continue, child.Pid, repeat: false, until: deadAt);
+        if (Libc.Now >= deadAt)
+        {
+            KillWithoutMemory();
+        }
     }
 
     private void SignalAll(SignalNumber signal, bool repeat) => tree.SignalAll(signal, child.Pid, repeat);
@@ -349,6 +382,7 @@ internal sealed unsafe class Guard(
         }
 
         _hasEnded = true;
+        _endedAt = Libc.Now;
     }
 
     private void Finish(Leftover left)
