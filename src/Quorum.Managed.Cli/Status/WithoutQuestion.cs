@@ -98,16 +98,9 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
                 + (report.Details.Missing is { IsLate: true } ? " in time. Give a longer --timeout" : ""));
         }
 
-        if (view.ConfigurationState == ConfigurationState.Lost)
+        if (WhyNotResolved(view, report.Pacemaker) is { } unknown)
         {
-            // The words may name a node that is no longer listed.
-            return NotKnown(ConfigurationReader.RefusedReload);
-        }
-
-        if (IsMissed(report.Pacemaker) && view.Nodes.Any(static node => node.Name is null)
-            && WordsFor(view).FirstOrDefault(word => Find(view, word).Length == 0) is { } unknown)
-        {
-            return NotKnown($"corosync has no node '{unknown}', and {report.Pacemaker.Note}");
+            return NotKnown(unknown);
         }
 
         (List<NodeId> named, List<PacemakerNode> remote) = Resolve(view, pacemaker);
@@ -152,6 +145,14 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
             .Where(static node => node.IsOnline).Select(static node => node.Name).Distinct(StringComparer.Ordinal);
         return new Judgement(forecast, notes, NoForecast: null) { Down = [.. down] };
     }
+
+    // Why a word may name a node that is not known here, which is no usage error. Null if all nodes are known.
+    private string? WhyNotResolved(ClusterView view, PacemakerAnswer pacemaker) =>
+        view.ConfigurationState == ConfigurationState.Lost ? ConfigurationReader.RefusedReload
+        : IsMissed(pacemaker) && view.Nodes.Any(static node => node.Name is null)
+            && WordsFor(view).FirstOrDefault(word => Find(view, word).Length == 0) is { } unknown
+            ? $"corosync has no node '{unknown}', and {pacemaker.Note}"
+        : null;
 
     // Each word is exactly one node, or a usage error: a yes about another machine would be a wrong one.
     private (List<NodeId> Named, List<PacemakerNode> Remote) Resolve(ClusterView view, PacemakerView? pacemaker)

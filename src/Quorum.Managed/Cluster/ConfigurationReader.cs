@@ -38,8 +38,8 @@ internal sealed class ConfigurationReader(ConfigurationDetail detail)
 
             bool hasFailed = await cmap.GetAsync("config.reload_status", cancellationToken).ConfigureAwait(false)
                 is { } status && ConfiguredVotes.NumberOf(status) != (ulong)CorosyncError.Ok;
-            bool hasPosition =
-                await cmap.GetAsync(ClusterConfiguration.OwnPosition, cancellationToken).ConfigureAwait(false) is not null;
+            bool hasPosition = await cmap.GetAsync(ClusterConfiguration.OwnPosition, cancellationToken)
+                .ConfigureAwait(false) is not null;
 
             // Otherwise a reload has come between the first key and the last.
             if (hasPosition == shown.HasOwnPosition)
@@ -51,7 +51,7 @@ internal sealed class ConfigurationReader(ConfigurationDetail detail)
         }
 
         throw new QuorumException(
-            CorosyncError.TryAgain, 0, IpcStage.Request, "corosync kept reloading its configuration while it was read.");
+            CorosyncError.TryAgain, 0, IpcStage.Request, "corosync kept reloading while its keys were read.");
     }
 
     private async ValueTask<ClusterConfiguration> AfterRefusalAsync(

@@ -77,8 +77,8 @@ internal static class RunningNodes
                     throw QuorumErrors.TooManyKeys(prefix, ClusterConfiguration.MostKeys);
                 }
 
-                if (key.Name.StartsWith(prefix, StringComparison.Ordinal) && uint.TryParse(
-                    key.Name[prefix.Length..].Split('.')[0], NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
+                string number = key.Name[Math.Min(prefix.Length, key.Name.Length)..].Split('.')[0];
+                if (uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
                 {
                     _ = nodes.Add(new NodeId(id));
                 }
