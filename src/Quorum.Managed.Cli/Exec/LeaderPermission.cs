@@ -115,7 +115,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
             : _end is null ? "exec itself did not run within --max-staleness; this machine may be overloaded, or a CPU "
                 + "limit may be used up"
             : "the term was not renewed in time; a longer --lease-duration or a shorter --grace leaves more time. "
-                + "A CPU limit that is used up can also cause this");
+                + "A CPU limit or a MemoryHigh= that is used up can also cause this");
 
     // The election also names this node just before and after a term, and while another process leads here.
     public override string ToString() => Error?.Message

@@ -66,8 +66,8 @@ public interface ILeaderElection
     /// </para>
     /// <para>Several calls at a time share one term. It ends when the last of their work has ended.</para>
     /// <para>
-    /// Do not give the process a CPU limit that its work can use up. The limit also holds up this library, so an
-    /// elected term can end without a fault, and the cancellation can come late.
+    /// Do not give the process a CPU limit or a <c>MemoryHigh=</c> that its work can use up. The limit also holds up
+    /// this library, so an elected term can end without a fault, and the cancellation can come late.
     /// </para>
     /// </remarks>
     Task<bool> RunWhileLeaderAsync(

@@ -16,8 +16,8 @@ internal static class ElectionReasons
         + "to election";
 
     public const string Stalled =
-        "this process could not renew its lease, because it was suspended, had no processor, had used up a CPU limit, "
-        + "or its thread pool was starved";
+        "this process could not renew its lease, because it was suspended, had no processor, had used up a CPU limit "
+        + "or a MemoryHigh=, or its thread pool was starved";
 
     public const string Joining = "this process has not joined the other candidates yet";
 
@@ -32,8 +32,8 @@ internal static class ElectionReasons
     private static string Option => OptionNames.LeaseDuration;
 
     public static string NotRenewed(LeaseDurations durations, NeededDuration? needed) =>
-        "the lease was not renewed in time, because messages did not get through the cluster, or a CPU limit held "
-        + "this process up. "
+        "the lease was not renewed in time, because messages did not get through the cluster, or a CPU limit or a "
+        + "MemoryHigh= held this process up. "
         + durations.Shorter switch
         {
             (var node, null) =>
