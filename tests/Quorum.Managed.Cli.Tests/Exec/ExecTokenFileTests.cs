@@ -41,9 +41,9 @@ public sealed class ExecTokenFileTests : ExecFixture
         }
 
         await using NodeProcess exec = Exec(Obedient, "--leader", _name, "--restart");
-        await StartedAsync(exec);
+        int first = await StartedAsync(exec);
         LoseQuorum();
-        await SaysAsync(exec, "stopping the command");
+        await GoneAsync(first);
         Simulator.Cluster.Heal();
         await StartedAsync(exec);
         exec.Signal(NodeProcess.Terminate);
