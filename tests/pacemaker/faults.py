@@ -400,7 +400,7 @@ def two_resources(node):
             forget(name)
         if new != "billing":
             configure(1, rename(new, "billing"))
-        if '<primitive id="billing"' in on(1, "cibadmin --query --scope resources"):
+        if '<primitive id="billing"' in on(1, "cibadmin --query --scope resources") and stays_online():
             break
     on(1, "crm_resource --cleanup")
     # The next fault must not meet the lead on its way.
@@ -578,6 +578,12 @@ def mend():
     return until(lambda: leader() is not None)
 
 
+def show_state():
+    """For a failure, before the cluster is mended: what each Pacemaker sees, and what each program said last."""
+    for k in range(1, NODES + 1):
+        print(on(k, f"crm_mon -1rf; tail -n 10 {RAW}/node{k}.log", limit=10), flush=True)
+
+
 def judge(begin, end):
     """Of the lines of a time: seconds in which two wrote, the longest pause, and writes with a token that went back."""
     spans, lines, highest, back = {}, [], 0, 0
@@ -636,6 +642,8 @@ def main():
             START = time.time()
             went = seen[-1] is not None and KINDS[name](seen[-1])
             first = time.time()
+            if not went:
+                show_state()
             mended = mend()
             # The pause is that of the fault alone: to mend a cluster may move the lead once more.
             both, _, back = judge(START * 1000, time.time() * 1000)
