@@ -351,6 +351,9 @@ internal sealed class Faults(World world)
             case Fault.StatisticsCleared when node.Daemon is { Runs: true } daemon:
                 bool all = Chance.OneIn(4);
                 daemon.ClearStatistics(all);
+                Array.ForEach(
+                    [.. world.Processes.Where(process => process.Node == node)],
+                    static process => process.MonitorClient.NoteStatisticsCleared());
 
                 // Only a monitor that doubts its daemon may lose time by it.
                 if (daemon.HasStalled || node.Machine.Suspended > TimeSpan.Zero)

@@ -151,6 +151,16 @@ internal sealed class Client(UserProcess process, string name)
         }
     }
 
+    // The record can be cleared between an answer and its reading too.
+    public void NoteStatisticsCleared()
+    {
+        if (Tracker is { Daemon: { HasForgottenStall: true, Outdated: var (ring, wokeAt, _) } } tracker
+            && !(tracker.NamedStallAt > wokeAt) && Yes?.Ring == ring.Sequence)
+        {
+            CurrentYesAskedAt = Yes.Value.AskedAt;
+        }
+    }
+
     public void NoteCandidates(bool areAny) =>
         (CandidatesGoneAt, _sawCandidates) = (_sawCandidates ? Scheduler.Now : CandidatesGoneAt, areAny);
 
