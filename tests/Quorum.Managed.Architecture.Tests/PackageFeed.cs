@@ -11,6 +11,7 @@ namespace Quorum.Managed.Architecture.Tests;
 public static partial class PackageFeed
 {
     private static readonly Lazy<Task> Packing = new(PackAllAsync);
+    private static readonly Lazy<string> OtherPackages = new(LinkOtherPackages);
     private static readonly string OwnName = $"-copy-{Environment.ProcessId}";
     private static string _mapping = "";
 
@@ -124,7 +125,7 @@ public static partial class PackageFeed
         KeyValuePair<string, string>[] cache =
         [
             new("NUGET_PACKAGES", Path.Combine(Folder, "cache")),
-            new("NUGET_FALLBACK_PACKAGES", Restored),
+            new("NUGET_FALLBACK_PACKAGES", OtherPackages.Value),
         ];
         KeyValuePair<string, string>[] environment =
         [
@@ -150,6 +151,22 @@ public static partial class PackageFeed
     /// <summary>The text of a page.</summary>
     public static string Read(string page) =>
         File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n");
+
+    // A user who has installed our packages has another build of this version among the restored ones, and NuGet would
+    // take it instead of this build.
+    private static string LinkOtherPackages()
+    {
+        string links = Directory.CreateDirectory(Path.Combine(Folder, "others")).FullName;
+        foreach (DirectoryInfo package in new DirectoryInfo(Restored).GetDirectories())
+        {
+            if (!package.Name.StartsWith("quorum.managed", StringComparison.Ordinal))
+            {
+                Directory.CreateSymbolicLink(Path.Combine(links, package.Name), package.FullName);
+            }
+        }
+
+        return links;
+    }
 
     // One command for all projects that have a package, because each start of the build takes seconds.
     private static async Task PackAllAsync()
