@@ -402,6 +402,8 @@ def two_resources(node):
             configure(1, rename(new, "billing"))
         if '<primitive id="billing"' in on(1, "cibadmin --query --scope resources") and stays_online():
             break
+    # A node that was fenced since the last mend is online again, but has no program.
+    mend_peers()
     on(1, "crm_resource --cleanup")
     # The next fault must not meet the lead on its way.
     holder = "cat /run/resource-agents/quorum-leader-billing"
