@@ -220,7 +220,7 @@ def test_container_starts_only_when_its_data_is_mounted(cluster, engine):
     node.write("/etc/systemd/system/server.service",
                "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c 'exit $$(cat /root/answer)'\n")
     node.run("""mkfifo /root/answer; mkdir -p {/root/far,/srv/far}/'our data'; touch '/root/far/our data/rows'
-        echo /root/far /srv/far none bind,_netdev,nofail,x-systemd.requires=server.service >>/etc/fstab
+        echo /root/far /srv/far none bind,_netdev,nofail,noauto,x-systemd.requires=server.service >>/etc/fstab
         systemctl daemon-reload""")
     container.append(docker="      - /srv/far/our data:/data\n", podman="Volume=/srv/far/our data:/data\n")
 
