@@ -1,0 +1,28 @@
+// Run this on each node. One of the processes does the work.
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorum.Managed;
+using Quorum.Managed.Hosting;
+
+HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+// 15 s fits three nodes at default timing. With Pacemaker, write settings.Source = LeaderSource.Pacemaker instead.
+builder.Services.AddLeaderElection("billing", static settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddHostedService<Invoices>();
+await builder.Build().RunAsync();
+
+internal sealed class Invoices(ILeaderElection election) : LeaderBackgroundService(election)
+{
+    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(100);
+
+    protected override async Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost)
+    {
+        while (!lost.IsCancellationRequested)
+        {
+            // Waits only if this process has not heard from the others for a while. The end of the term ends the wait.
+            await term.WaitForTimeAsync(LongestStep);
+            // Send the token with each write, and let the store refuse a token lower than one it has seen.
+            Console.WriteLine($"A step with token {term.FencingToken}");
+            await Task.Delay(TimeSpan.FromSeconds(1), lost);
+        }
+    }
+}

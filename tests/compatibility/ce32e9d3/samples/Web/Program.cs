@@ -1,0 +1,31 @@
+// A web service with a health endpoint and metrics. Prometheus reads /metrics. With OTEL_EXPORTER_OTLP_ENDPOINT set,
+// OpenTelemetry sends metrics and traces.
+using Microsoft.AspNetCore.Diagnostics.HealthChecks;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
+using Quorum.Managed.AspNetCore;
+using Quorum.Managed.Hosting;
+using Quorum.Managed.OpenTelemetry;
+using Samples.Web;
+
+WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(args);
+builder.Services.AddQuorumMonitor(builder.Configuration.GetSection("Quorum"));
+builder.Services.AddHealthChecks().AddQuorum();
+OpenTelemetryBuilder telemetry = builder.Services.AddOpenTelemetry()
+    .WithMetrics(static metrics => metrics.AddQuorumInstrumentation().AddPrometheusExporter());
+if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is { Length: > 0 })
+{
+    telemetry
+        .WithMetrics(static metrics => metrics.AddOtlpExporter())
+        .WithTracing(static tracing => tracing.AddQuorumInstrumentation().AddOtlpExporter());
+}
+
+WebApplication app = builder.Build();
+app.MapHealthChecks("/health", new HealthCheckOptions
+{
+    ResponseWriter = static (context, report) => context.Response.WriteAsync(HealthJson.Write(report)),
+});
+app.MapPrometheusScrapingEndpoint("/metrics");
+app.MapGet("/", static () => Results.Text("at your service\n")).RequireQuorum();
+await app.RunAsync();
