@@ -42,16 +42,31 @@ public sealed class PackageWorkerTests
         }
         """;
 
+    private const string PollProgram =
+        """
+        using Quorum.Managed;
+        using Quorum.Managed.Protocol;
+
+        using QuorumConnection connection = QuorumConnection.Connect(new()
+        {
+            ConnectTimeout = TimeSpan.FromMinutes(2),
+            RequestTimeout = TimeSpan.FromMinutes(2),
+            Callbacks = new() { QuorumChanged = static (_, now) => Console.WriteLine($"quorate {now.Quorate}") },
+        });
+        connection.TrackStart(TrackFlags.Changes);
+        Pages.PollLoop.Run(connection);
+        """;
+
     // An image with nothing but the program, in a store of its own. Root in a container may not raise its limits.
     private const string EmptyImage =
         """
         set -e
         podman=(podman --root "$0/store" --runroot /run/worker --network-config-dir "$0/networks"
             --storage-driver vfs --runtime runc --log-level=fatal)
-        tar -C "$0/out" -c Static | "${podman[@]}" import - worker >/dev/null
+        tar -C "$0/out" -c "${0##*/}" | "${podman[@]}" import - worker >/dev/null
         exec "${podman[@]}" run --pull=never --ulimit "nofile=$(ulimit -Hn)" \
             --ulimit "nproc=$(cat /proc/sys/kernel/pid_max)" --rm -i --network=host -v /dev/shm:/dev/shm \
-            -e DOTNET_hostBuilder__reloadConfigOnChange=false worker /Static StopHost
+            -e DOTNET_hostBuilder__reloadConfigOnChange=false worker "/${0##*/}" StopHost
         """;
 
     private static readonly string Ours = PackageFeed.Reference("Quorum.Managed.Hosting");
@@ -93,15 +108,40 @@ public sealed class PackageWorkerTests
         string library = await PackageFeed.WriteProjectAsync("Between", program: null, Ours);
         string project = await PackageFeed.WriteProjectAsync(
             "Static", Program, $"""<ProjectReference Include="{library}/Between.csproj" />{Host("10.0.15")}""");
-        string publish = PackageFeed.Read("docs/containers.md").Split('\n')
-            .Single(static line => line.Contains("-p:StaticExecutable", StringComparison.Ordinal));
-        await PackageFeed.RunAsync([.. publish.Split(' '), project, "-o", $"{project}/out"]);
+        await LinkStaticallyAsync(project);
 
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });
         await using NodeProcess image = cluster.Node(1).Start("bash", "-c", EmptyImage, project);
         await ReadAsync(image, "at work");
         await cluster.PartitionAsync("1", "2");
         Assert.That((await image.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(1), "the work outlives its quorum");
+    }
+
+    [Test]
+    [Category("Corosync"), Category(Lane.Rare)]
+    public async Task Poll_loop_of_the_manual_follows_corosync_in_an_empty_image()
+    {
+        Require("clang", "ld.lld", "podman", "runc");
+        Corosync.Require(Assert.Ignore, Assert.Fail);
+        string loop = Path.Combine(Repository.Root, "tests/Quorum.Managed.Hosting.Tests/Pages/PollLoop.cs");
+        string project = await PackageFeed.WriteProjectAsync(
+            "Poll", PollProgram, $"""<Compile Include="{loop}" />{PackageFeed.Reference("Quorum.Managed")}""");
+        await LinkStaticallyAsync(project);
+
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });
+        await using NodeProcess image = cluster.Node(1).Start("bash", "-c", EmptyImage, project);
+        await ReadAsync(image, "quorate True");
+        await cluster.PartitionAsync("1", "2");
+        await ReadAsync(image, "quorate False");
+        await image.WriteLineAsync("");
+        Assert.That((await image.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, "Enter ends the loop");
+    }
+
+    private static Task<string> LinkStaticallyAsync(string project)
+    {
+        string publish = PackageFeed.Read("docs/containers.md").Split('\n')
+            .Single(static line => line.Contains("-p:StaticExecutable", StringComparison.Ordinal));
+        return PackageFeed.RunAsync([.. publish.Split(' '), project, "-o", $"{project}/out"]);
     }
 
     private static string Host(string version) => PackageFeed.Reference("Microsoft.Extensions.Hosting", version);

@@ -16,7 +16,7 @@ internal static class PollLoop
         PollFd[] watched = [new(descriptor, POLLIN), new(0, POLLIN)];
         while (watched[1].ReturnedEvents == 0)
         {
-            if (Poll(watched, 2, -1) < 0 && Marshal.GetLastPInvokeError() != EINTR)
+            if (Poll(watched, 2, IntPtr.Zero, IntPtr.Zero) < 0 && Marshal.GetLastPInvokeError() != EINTR)
             {
                 throw new IOException(Marshal.GetLastPInvokeErrorMessage());
             }
@@ -25,8 +25,9 @@ internal static class PollLoop
         }
     }
 
-    [DllImport("libc", EntryPoint = "poll", SetLastError = true)]
-    private static extern int Poll([In, Out] PollFd[] watched, nuint count, int timeout);
+    // Unlike poll, ppoll also works in a statically linked program. A null pointer as the timeout means no limit.
+    [DllImport("libc", EntryPoint = "ppoll", SetLastError = true)]
+    private static extern int Poll([In, Out] PollFd[] watched, nuint count, nint timeout, nint signalMask);
 
     private record struct PollFd(int Descriptor, short Events, short ReturnedEvents = 0);
 }
