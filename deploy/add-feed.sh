@@ -16,6 +16,7 @@ case $status in
 3) next='A restore can still miss them: see the warnings above. Then commit' ;;
 *) exit $status ;;
 esac
+echo "Building the packages. This takes about a minute, and longer on a busy machine."
 deploy/pack.sh "$folder/quorum-packages" libraries
 # The spellings that NuGet reads, in its order.
 for config in nuget.config NuGet.config NuGet.Config; do [[ ! -f $folder/$config ]] || break; done
