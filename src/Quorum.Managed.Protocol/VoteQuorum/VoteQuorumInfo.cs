@@ -111,8 +111,8 @@ public enum VoteQuorumFlags : uint
     DeviceMasterWins = 512,
 
     /// <summary>
-    /// The node's quorum device has published extra information. Newer than corosync 3.1.10
-    /// (VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO).
+    /// The node's quorum device has published extra information (VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO). corosync
+    /// 3.1.10 and older releases do not have this flag.
     /// </summary>
     DeviceHasExtraInfo = 1024,
 }
