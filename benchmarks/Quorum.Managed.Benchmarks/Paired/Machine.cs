@@ -20,7 +20,7 @@ internal sealed partial record Machine(IReadOnlyList<(string Name, string Value)
     public static Machine Read() => new(
     [
         ("date", DateTime.UtcNow.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)),
-        ("processor", $"{Processor()}, {Environment.ProcessorCount} for this process"),
+        ("processor", $"{Environment.ProcessorCount} processors ({Processor()})"),
         ("memory", Memory()),
         ("kernel", Kernel()),
         ("a system call", SystemCall()),
