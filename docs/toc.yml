@@ -2,7 +2,9 @@
   items:
   - name: Overview
     href: ../README.md
-  - name: Getting started
+  - name: The connection
+    href: connection.md
+  - name: A .NET service
     href: getting-started.md
   - name: Install the programs
     href: install.md
@@ -10,15 +12,13 @@
     href: guarantees.md
   - name: Troubleshooting
     href: troubleshooting.md
-- name: Ask corosync
+- name: More of the client
   items:
-  - name: The connection
-    href: connection.md
   - name: Votes, keys and links
     href: services.md
   - name: Groups
     href: groups.md
-  - name: From libquorum
+  - name: libquorum.so.5
     href: from-libquorum.md
   - name: Containers
     href: containers.md
@@ -26,6 +26,8 @@
   items:
   - name: The monitor
     href: monitor.md
+  - name: ASP.NET Core
+    href: aspnetcore.md
   - name: One leader
     href: leader.md
   - name: With Pacemaker
