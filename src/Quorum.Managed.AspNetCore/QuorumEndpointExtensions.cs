@@ -2,7 +2,9 @@ using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -18,11 +20,16 @@ public static partial class QuorumEndpointExtensions
     /// <remarks>
     /// <para>
     /// Works for minimal endpoints, groups and controllers. If routing replaces an endpoint with another one, as it
-    /// does after <c>MapFallbackToController</c>, it cannot be guarded, and building it fails. The body of the 503 is a
-    /// problem (RFC 9457) with the member <c>state</c>: inquorate or unknown. The state comes from
-    /// <see cref="IQuorumMonitor.Current"/>, without a request to corosync. Quorum can be lost while the endpoint runs.
-    /// Guard what the endpoint writes elsewhere with <see cref="QuorumSnapshot.LeaseEnd"/>, or stop writing when the
-    /// request is cancelled.
+    /// does after <c>MapFallbackToController</c> and for pages with <c>AddRazorRuntimeCompilation</c>, it cannot be
+    /// guarded, and building it fails. If an endpoint and its groups have several guards for one monitor, only the
+    /// guard that is nearest to the endpoint counts.
+    /// </para>
+    /// <para>
+    /// The body of the 503 is a problem (RFC 9457) with the member <c>state</c>: inquorate or unknown. The state comes
+    /// from <see cref="IQuorumMonitor.Current"/>, without a request to corosync. Quorum can be lost while the endpoint
+    /// runs, so after a 503 the endpoint may have run. Guard what the endpoint writes elsewhere with
+    /// <see cref="QuorumSnapshot.LeaseEnd"/>, or stop writing when the request is cancelled. What each kind of client
+    /// sees is in docs/aspnetcore.md.
     /// </para>
     /// <para>
     /// Responses are never cached, because a cache would also answer without quorum. The header <c>Cache-Control</c> is
@@ -46,19 +53,30 @@ public static partial class QuorumEndpointExtensions
         // served.
         builder.Finally(endpoint =>
         {
-            if (endpoint.RequestDelegate is not { } next
-                || endpoint.Metadata.OfType<IDynamicEndpointMetadata>().Any(static metadata => metadata.IsDynamic))
+            if (endpoint.RequestDelegate is not { } next || endpoint.Metadata.Any(IsReplacedByRouting))
             {
                 throw new InvalidOperationException(
                     $"RequireQuorum cannot guard {endpoint.DisplayName}, because routing puts another endpoint in its "
-                    + "place. Guard the controllers or pages themselves.");
+                    + "place. Guard the controllers or pages themselves, and do not use AddRazorRuntimeCompilation.");
             }
 
+            // The endpoint's own conventions run first, and then those of its groups from the inside out.
+            Guard guard = new(options.ServiceKey);
+            if (endpoint.Metadata.Contains(guard))
+            {
+                return;
+            }
+
+            endpoint.Metadata.Add(guard);
             RequestDelegate withQuorum = context => ServeWithQuorumAsync(context, next, options);
             endpoint.RequestDelegate = context => UncachedResponse.ServeAsync(context, withQuorum);
         });
         return builder;
     }
+
+    private static bool IsReplacedByRouting(object metadata) => metadata
+        is IDynamicEndpointMetadata { IsDynamic: true }
+        or (PageActionDescriptor and not CompiledPageActionDescriptor);
 
     private static async Task ServeWithQuorumAsync(
         HttpContext context, RequestDelegate next, RequireQuorumOptions options)
@@ -71,7 +89,7 @@ public static partial class QuorumEndpointExtensions
         CancellationToken lost = monitor.QuorumLost;
         if (!monitor.Current.IsQuorate || lost.IsCancellationRequested)
         {
-            await RefuseAsync(context, monitor.Current, options).ConfigureAwait(false);
+            await RefuseAsync(context, ProblemOf(monitor.Current), options).ConfigureAwait(false);
             return;
         }
 
@@ -86,64 +104,101 @@ public static partial class QuorumEndpointExtensions
         CancellationToken aborted = context.RequestAborted;
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted, lost);
         context.RequestAborted = either.Token;
+
+        // Callbacks run newest first, so a callback of the endpoint that blocks cannot delay the abort.
+        AbortAtLoss abort = new(context, lost);
         try
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (Exception e) when (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
+        catch (Exception e)
+            when (abort.HasAborted || (lost.IsCancellationRequested && !aborted.IsCancellationRequested))
         {
             // The loss of quorum ended the endpoint. Some libraries throw their own exception when they are cancelled.
             if (e is not OperationCanceledException)
             {
-                Logger(context).CancelledRequestFailed(e, context.GetEndpoint()?.DisplayName);
+                LogFailure(context, e);
             }
         }
         finally
         {
+            abort.Dispose();
             context.RequestAborted = aborted;
         }
 
-        if (lost.IsCancellationRequested && !aborted.IsCancellationRequested)
+        if (lost.IsCancellationRequested && !aborted.IsCancellationRequested && !abort.HasAborted)
         {
             await EndAsync(context, monitor, options).ConfigureAwait(false);
         }
     }
 
     // Ends the response after quorum was lost while the endpoint ran. Some results treat the cancellation as a client
-    // that has disconnected, and stop halfway. So a response that has begun is aborted, or it would look complete.
+    // that has disconnected, and stop halfway. So if the endpoint has written anything, the response is aborted: it
+    // would look complete, and a 503 would have the endpoint's bytes in its body.
     private static async Task EndAsync(HttpContext context, IQuorumMonitor monitor, RequireQuorumOptions options)
     {
-        if (context.Response.HasStarted)
+        if (HasWritten(context.Response))
         {
             context.Abort();
             return;
         }
 
         context.Response.Clear();
-        await RefuseAsync(context, monitor.Current, options).ConfigureAwait(false);
+        byte[] problem = ProblemOf(monitor.Current);
+        if (!context.Response.Body.CanSeek)
+        {
+            // The stream of a middleware may hold bytes of the endpoint that HasWritten cannot see. With a declared
+            // length, the server then fails the response, and does not send a 503 that nobody can read.
+            context.Response.ContentLength = problem.Length;
+        }
+
+        await RefuseAsync(context, problem, options).ConfigureAwait(false);
     }
 
-    private static async Task RefuseAsync(HttpContext context, QuorumSnapshot snapshot, RequireQuorumOptions options)
+    // Bytes that were not sent yet wait in the writer, in a compressor, or in the buffer of a middleware.
+    private static bool HasWritten(HttpResponse response) => response
+        is { HasStarted: true }
+        or { BodyWriter: { CanGetUnflushedBytes: true, UnflushedBytes: > 0 } }
+        or { Headers.ContentEncoding.Count: > 0 }
+        or { Body: { CanSeek: true, Length: > 0 } or FileBufferingWriteStream { Length: > 0 } };
+
+    private static async Task RefuseAsync(HttpContext context, byte[] problem, RequireQuorumOptions options)
     {
         context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         context.Response.Headers.RetryAfter =
             Math.Ceiling(options.RetryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         context.Response.ContentType = "application/problem+json";
-        if (HttpMethods.IsHead(context.Request.Method))
+        if (!HttpMethods.IsHead(context.Request.Method))
         {
-            return;
+            await context.Response.Body.WriteAsync(problem, context.RequestAborted).ConfigureAwait(false);
         }
-
-        // If the state is quorate here, quorum was lost and is already back.
-        string state = snapshot.State == QuorumState.Inquorate ? "inquorate" : "unknown";
-        byte[] body = Encoding.UTF8.GetBytes(
-            $$"""{"type":"about:blank","title":"This node has no quorum.","status":503,"state":"{{state}}"}""");
-        await context.Response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private static ILogger Logger(HttpContext context) => context.RequestServices
-        .GetRequiredService<ILoggerFactory>().CreateLogger(typeof(QuorumEndpointExtensions).FullName!);
+    private static byte[] ProblemOf(QuorumSnapshot snapshot)
+    {
+        // If the state is quorate here, quorum was lost and is already back.
+        string state = snapshot.State == QuorumState.Inquorate ? "inquorate" : "unknown";
+        return Encoding.UTF8.GetBytes(
+            $$"""{"type":"about:blank","title":"This node has no quorum.","status":503,"state":"{{state}}"}""");
+    }
+
+    private static void LogFailure(HttpContext context, Exception error)
+    {
+        try
+        {
+            context.RequestServices.GetRequiredService<ILoggerFactory>()
+                .CreateLogger(typeof(QuorumEndpointExtensions).FullName!)
+                .CancelledRequestFailed(error, context.GetEndpoint()?.DisplayName);
+        }
+        catch (Exception)
+        {
+            // A logger can throw, for example if its disk is full. The client must still get its answer.
+        }
+    }
 
     [LoggerMessage(1, LogLevel.Warning, "{Endpoint} was cancelled by the loss of quorum and failed")]
     private static partial void CancelledRequestFailed(this ILogger logger, Exception exception, string? endpoint);
+
+    // In an endpoint's metadata, it says that the endpoint has a guard for the monitor with this key.
+    private sealed record Guard(string? ServiceKey);
 }

@@ -11,8 +11,8 @@ public sealed record RequireQuorumOptions
 
     /// <summary>
     /// Defaults to <see langword="true"/>: <c>HttpContext.RequestAborted</c> is also cancelled when quorum is lost
-    /// while the endpoint runs. The request is then answered with 503, or its connection is aborted if the response has
-    /// begun.
+    /// while the endpoint runs. The request is then answered with 503 if the endpoint has written nothing, and is
+    /// aborted otherwise. A response that has begun, such as a WebSocket, is aborted at once.
     /// </summary>
     public bool CancelOnLoss { get; init; } = true;
 

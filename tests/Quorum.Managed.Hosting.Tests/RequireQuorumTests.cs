@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -149,6 +150,68 @@ public sealed class RequireQuorumTests
         using HttpResponseMessage refused = await GetAsync(client, "/west");
         Assert.That((served.StatusCode, refused.StatusCode), Is.EqualTo(
             (HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable)));
+    }
+
+    [Test]
+    public async Task Nearest_guard_of_a_monitor_decides()
+    {
+        using FakeQuorumMonitor monitor = new();
+        monitor.SetQuorate();
+        await using WebApplication app = await StartAsync(monitor, app =>
+        {
+            RouteGroupBuilder outer = app.MapGroup("").RequireQuorum();
+            RouteGroupBuilder inner = outer.MapGroup("").RequireQuorum(new() { RetryAfter = TimeSpan.FromMinutes(1) });
+            inner.MapGet("/cancelled", LoseQuorum);
+            inner.MapGet("/finished", LoseQuorum).RequireQuorum(new() { CancelOnLoss = false });
+        });
+        using HttpClient client = ClientOf(app);
+
+        using HttpResponseMessage cancelled = await GetAsync(client, "/cancelled");
+        monitor.SetQuorate();
+        using HttpResponseMessage finished = await GetAsync(client, "/finished");
+
+        Assert.That(cancelled.Headers.RetryAfter?.Delta, Is.EqualTo(TimeSpan.FromMinutes(1)));
+        Assert.That(await finished.Content.ReadAsStringAsync(), Is.EqualTo("served"));
+
+        string LoseQuorum(CancellationToken aborted)
+        {
+            monitor.SetInquorate();
+            aborted.ThrowIfCancellationRequested();
+            return "served";
+        }
+    }
+
+    [Test]
+    public async Task Guards_of_two_monitors_both_hold([Values("east", "west")] string quorate)
+    {
+        using FakeQuorumMonitor east = new("east");
+        using FakeQuorumMonitor west = new("west");
+        (quorate == "east" ? east : west).SetQuorate();
+        await using WebApplication app = await StartAsync(
+            west,
+            static app => app.MapGroup("").RequireQuorum()
+                .MapGet("/", static () => "served").RequireQuorum(new() { ServiceKey = "east" }),
+            services => services.AddKeyedSingleton<IQuorumMonitor>("east", east));
+        using HttpClient client = ClientOf(app);
+        using HttpResponseMessage response = await GetAsync(client, "/");
+        Assert.That(response.StatusCode, Is.EqualTo(HttpStatusCode.ServiceUnavailable));
+    }
+
+    // With AddRazorRuntimeCompilation, a page is not compiled yet, and routing puts the compiled one in its place.
+    [Test]
+    public async Task Page_that_cannot_be_guarded_fails_the_start([Values] bool isCompiled)
+    {
+        using FakeQuorumMonitor monitor = new();
+        PageActionDescriptor page = isCompiled ? new CompiledPageActionDescriptor() : new PageActionDescriptor();
+        await Assert.ThatAsync(
+            async () =>
+            {
+                await using WebApplication app = await StartAsync(
+                    monitor,
+                    app => app.MapGet("/", static () => "served").WithMetadata(page).RequireQuorum(),
+                    static services => services.AddRazorPages());
+            },
+            isCompiled ? Throws.Nothing : Throws.InvalidOperationException.With.Message.Contains("RequireQuorum"));
     }
 
     // As MapFallbackToController makes it: routing takes another endpoint in its place.

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Quorum.Managed.AspNetCore;
 
 namespace Pages;
@@ -10,6 +11,18 @@ internal static class WebPages
     public static void MapWithQuorum(WebApplication app)
     {
         app.MapPost("/orders", static () => Results.Ok()).RequireQuorum();
+        app.MapHealthChecks("/health");
+    }
+
+    public static void MapGuardedGroup(WebApplication app)
+    {
+        RouteGroupBuilder orders = app.MapGroup("/orders").RequireQuorum();
+        orders.MapPut("/{id:int}", static async (int id, CancellationToken cancellationToken) =>
+        {
+            // The token is also cancelled when quorum is lost.
+            await File.WriteAllTextAsync($"/mnt/shared/order-{id}", "ordered", cancellationToken);
+            return Results.NoContent();
+        });
         app.MapHealthChecks("/health");
     }
 }
