@@ -54,6 +54,35 @@ public sealed class TypedSettingsTests
         Assert.That(warnings[0], Does.Contain("Qourum:Assurance").And.Contains("mean Quorum:Assurance?"));
     }
 
+    // Each listing reads all keys, so a listing for each key takes quadratic time.
+    [TestCase("Quorum", "Tenants:{0}:Name")]
+    [TestCase("Quorum", "SERVICE_{0}_PORT")]
+    [TestCase("Quorum", "Quorum:Tenants:{0}:Name")]
+    [TestCase("Quorum", "Quorum:{0}:Name")]
+    [TestCase("Quorum", "Quorums:{0}:Name")]
+    [TestCase(null, "Tenants:{0}:Name")]
+    [TestCase(null, "SERVICE_{0}_PORT")]
+    public async Task More_keys_of_the_program_do_not_make_the_start_list_the_keys_more_often(
+        string? section, string key)
+    {
+        Assert.That(await CountListingsAsync(400), Is.EqualTo(await CountListingsAsync(200)));
+
+        async Task<int> CountListingsAsync(int keys)
+        {
+            CountedListings listings = new();
+            _ = await StartAsync(
+                [.. Enumerable.Range(0, keys).Select(each => (key.Replace("{0}", $"n{each}"), "value"))],
+                builder =>
+                {
+                    ((IConfigurationBuilder)builder.Configuration).Add(listings);
+                    builder.Services.AddQuorumMonitor(
+                        section is null ? builder.Configuration : builder.Configuration.GetSection(section));
+                    builder.Services.AddQuorumMonitor(static settings => settings.Endpoint = Nowhere);
+                });
+            return listings.Count;
+        }
+    }
+
     [Test]
     public async Task Mistyped_key_of_an_election_is_logged()
     {
@@ -187,5 +216,18 @@ public sealed class TypedSettingsTests
         builder.Logging.AddProvider(new FakeLoggerProvider(logs));
         add(builder);
         return builder.Build();
+    }
+
+    private sealed class CountedListings : ConfigurationProvider, IConfigurationSource
+    {
+        public int Count { get; private set; }
+
+        public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
+
+        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+        {
+            Count++;
+            return earlierKeys;
+        }
     }
 }
