@@ -56,6 +56,7 @@ public static class LeaderServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         LeaderElection.CheckName(name);
         MissingKeys.AddTo(services);
+        ServiceHost.AddTo(services);
         services.TryAddSingleton<OptionsManager<LeaderElectionSettings>>();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<LeaderElectionSettings>, LeaderElectionSettingsValidator>());
@@ -67,7 +68,7 @@ public static class LeaderServiceCollectionExtensions
             services.TryAdd(new MissingKeys.FirstElection(name));
             services.AddSingleton<IHostedService>(provider => new LeaderElectionService(
                 provider.GetRequiredKeyedService<LeaderElection>(name),
-                provider.GetRequiredService<ILogger<LeaderElection>>(),
+                new SafeLogger(provider.GetRequiredService<ILogger<LeaderElection>>()),
                 provider));
         }
 
@@ -76,7 +77,7 @@ public static class LeaderServiceCollectionExtensions
 
     private static LeaderElection Create(IServiceProvider provider, string name)
     {
-        ILogger logger = provider.GetRequiredService<ILogger<LeaderElection>>();
+        SafeLogger logger = new(provider.GetRequiredService<ILogger<LeaderElection>>());
         SettingsSection.WarnOfUnknownKeys<LeaderElectionSettings>(provider, name, logger);
         return new LeaderElection(
             name,
@@ -98,65 +99,63 @@ public static class LeaderServiceCollectionExtensions
 }
 
 // Follows the election while the host runs, and logs who leads.
-internal sealed class LeaderElectionService(
-    LeaderElection election, ILogger<LeaderElection> logger, IServiceProvider services) : WatcherService(services)
+internal sealed class LeaderElectionService(LeaderElection election, SafeLogger logger, IServiceProvider services)
+    : WatcherService(services, election)
 {
+    private readonly LeaderElection _election = election;
+
     public override TimeSpan ExitDelay { get; } =
         services.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(election.Name).ExitDelay;
 
-    public override bool Runs(object owner) => ReferenceEquals(owner, election);
-
     public override bool HasNameOf(object owner) =>
-        string.Equals((owner as ILeaderElection)?.Name, election.Name, StringComparison.Ordinal);
+        string.Equals((owner as ILeaderElection)?.Name, _election.Name, StringComparison.Ordinal);
 
     // A service that was registered before its election starts first, and what it causes must be logged too.
     public override Task StartingAsync(CancellationToken cancellationToken)
     {
-        election.Changed += OnChanged;
-
-        // A logger can throw, for example if its disk is full.
-        election.Status.FailureChanged += error => UserCode.Run(OnError, error);
-        election.Status.Idled += why => UserCode.Run(OnIdled, why);
-        election.Status.Warned += advice => UserCode.Run(OnWarned, advice);
+        _election.Changed += OnChanged;
+        _election.Status.FailureChanged += OnError;
+        _election.Status.Idled += OnIdled;
+        _election.Status.Warned += OnWarned;
         return base.StartingAsync(cancellationToken);
     }
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        election.Start();
+        _election.Start();
         return Task.CompletedTask;
     }
 
     public override async Task StoppedAsync(CancellationToken cancellationToken) =>
-        await election.DisposeAsync().ConfigureAwait(false);
+        await _election.DisposeAsync().ConfigureAwait(false);
 
     private void OnChanged(object? sender, LeaderInfo? leader)
     {
         if (leader is null)
         {
-            logger.NobodyLeads(election.Name);
+            logger.NobodyLeads(_election.Name);
         }
         else if (leader.Value is null)
         {
-            logger.LeadsWithoutValue(leader.NodeName ?? leader.NodeId.ToString(), election.Name);
+            logger.LeadsWithoutValue(leader.NodeName ?? leader.NodeId.ToString(), _election.Name);
         }
         else
         {
-            logger.Leads(leader.NodeName ?? leader.NodeId.ToString(), election.Name, leader.Value);
+            logger.Leads(leader.NodeName ?? leader.NodeId.ToString(), _election.Name, leader.Value);
         }
     }
 
-    private void OnWarned(string advice) => logger.DoubtfulSetting(election.Name, advice);
+    private void OnWarned(string advice) => logger.DoubtfulSetting(_election.Name, advice);
 
     private void OnIdled(IdleReason why)
     {
         if (why.HasLed)
         {
-            logger.TermEnded(election.Name, why.Text);
+            logger.TermEnded(_election.Name, why.Text);
         }
         else
         {
-            logger.WaitsForTerm(election.Name, why.Text);
+            logger.WaitsForTerm(_election.Name, why.Text);
         }
     }
 
@@ -164,7 +163,7 @@ internal sealed class LeaderElectionService(
     {
         if (error is not null)
         {
-            logger.CannotLead(election.Name, error.Message);
+            logger.CannotLead(_election.Name, error.Message);
         }
     }
 }

@@ -1,7 +1,8 @@
+using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Quorum.Managed.Hosting;
@@ -10,9 +11,13 @@ namespace Quorum.Managed.Hosting;
 // because it may mean the one that it gets.
 //
 // The container does not say for whom it resolves a service. So this class reads the constructors that the container
-// calls. Of a factory, an endpoint or a controller it learns only that somebody has asked.
+// calls. Of a factory, an endpoint or a controller it learns only that somebody has asked. The warnings do not say what
+// the code gets, because that depends on the container.
 internal sealed class MissingKeys(IServiceCollection registered, IServiceProvider services)
 {
+    // For each monitor and election, the classes of the background services that were constructed with it.
+    private static readonly ConditionalWeakTable<object, ConcurrentDictionary<Type, bool>> Users = [];
+
     private readonly Lock _lock = new();
     private readonly string[] _elections = KeysOf<LeaderElection>(registered);
     private readonly string[] _monitors = KeysOf<QuorumMonitor>(registered);
@@ -22,6 +27,9 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
 
     public static void AddTo(IServiceCollection registered) =>
         registered.TryAddSingleton(provider => new MissingKeys(registered, provider));
+
+    public static void AddUser(object condition, Type service) =>
+        Users.GetValue(condition, static _ => [])[service] = true;
 
     // Call it when the hosted services have been created.
     public void WarnOnce()
@@ -34,12 +42,12 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         // A program that registers ILeaderElection itself has made its choice.
         if (_elections.Length > 1 && FindWithoutKey<ILeaderElection>() is FirstElection first)
         {
-            WarnOfElections(first.Name, services.GetRequiredService<ILogger<LeaderElection>>());
+            WarnOfElections(first.Name, new SafeLogger(services.GetRequiredService<ILogger<LeaderElection>>()));
         }
 
         if (_monitors.Length > 0 && services.GetService<QuorumMonitor>() is { } monitor)
         {
-            WarnOfMonitors(monitor, services.GetRequiredService<ILogger<QuorumMonitor>>());
+            WarnOfMonitors(monitor, new SafeLogger(services.GetRequiredService<ILogger<QuorumMonitor>>()));
         }
     }
 
@@ -57,6 +65,15 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
 
     private static string CallsFor<T>(string[] keys) =>
         string.Join(" or ", keys.Select(static key => $"GetRequiredKeyedService<{typeof(T).Name}>(\"{key}\")"));
+
+    // The background services that have this monitor or election, but not through one of these parameters.
+    private static string[] FindOtherUsers(object condition, ParameterInfo[] parameters) =>
+    [
+        .. Users.GetValue(condition, static _ => []).Keys
+            .Where(service => !parameters.Any(each => each.Member.DeclaringType == service))
+            .Select(static service => service.Name)
+            .Order(StringComparer.Ordinal),
+    ];
 
     private LeaderElection TakeFirstElection(string name)
     {
@@ -77,7 +94,7 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         ParameterInfo[] withoutKey = Array.FindAll(parameters, static each => KeyOf(each) is null);
         foreach (ParameterInfo parameter in withoutKey)
         {
-            logger.ElectionWithoutKey(parameter.Member.DeclaringType!.Name, first, LinesFor(parameter, _elections));
+            logger.ElectionWithoutKey(parameter.Member.DeclaringType!.Name, LinesFor(parameter, _elections));
         }
 
         // The container asks only once, so these constructors hide whoever else asks.
@@ -99,7 +116,7 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         Warn(string.Join(" or ", suspects.DefaultIfEmpty("A factory").Append("other code")));
 
         void Warn(string who) => logger.ElectionWithoutKey(
-            who, first, $"{CallsFor<ILeaderElection>(_elections)}, or [FromKeyedServices(\"NAME\")] on a parameter");
+            who, $"{CallsFor<ILeaderElection>(_elections)}, or [FromKeyedServices(\"NAME\")] on a parameter");
     }
 
     // The monitor of AddQuorumMonitor has no key, so it is normal to take it without one. A forgotten key shows in
@@ -118,12 +135,12 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
 
         foreach (ParameterInfo parameter in parameters.Where(static each => KeyOf(each) is null))
         {
-            logger.MonitorWithoutKey(parameter.Member.DeclaringType!.Name, monitor.Name, LinesFor(parameter, unused));
+            logger.MonitorWithoutKey(parameter.Member.DeclaringType!.Name, LinesFor(parameter, unused));
         }
 
         foreach (string service in FindOtherUsers(monitor, parameters))
         {
-            logger.MonitorWithoutKey(service, monitor.Name, CallsFor<IQuorumMonitor>(unused));
+            logger.MonitorWithoutKey(service, CallsFor<IQuorumMonitor>(unused));
         }
     }
 
@@ -141,15 +158,6 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
             .Distinct()
             .SelectMany(static constructor => constructor.GetParameters())
             .Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T))),
-    ];
-
-    // The background services that have this monitor or election, but not through one of these parameters.
-    private string[] FindOtherUsers(object condition, ParameterInfo[] parameters) =>
-    [
-        .. services.GetServices<IHostedService>().OfType<IConditionalService>()
-            .Where(service => ReferenceEquals(service.Condition, condition)
-                && !parameters.Any(each => each.Member.DeclaringType == service.GetType()))
-            .Select(static service => service.Work.Name),
     ];
 
     // The registration of the election without a key.

@@ -12,7 +12,8 @@ public static class QuorumServiceCollectionExtensions
 {
     /// <summary>Adds the monitor as a singleton.</summary>
     /// <remarks>
-    /// The monitor runs until all services of the host have stopped, whatever their order.
+    /// The monitor starts with the host, or earlier if a call waits for quorum. It runs until all services of the host
+    /// have stopped, whatever their order.
     /// </remarks>
     /// <param name="services">The services.</param>
     /// <param name="configure">Sets the options; <see langword="null"/> for the defaults.</param>
@@ -32,7 +33,7 @@ public static class QuorumServiceCollectionExtensions
 
     /// <summary>Adds the monitor as a singleton with options from configuration.</summary>
     /// <remarks>
-    /// The monitor runs until all services of the host have stopped, whatever their order. The configuration is read
+    /// See <see cref="AddQuorumMonitor(IServiceCollection, Action{QuorumMonitorSettings})"/>. The configuration is read
     /// when the host starts. Later changes take effect at the next start.
     /// </remarks>
     /// <param name="services">The services.</param>
@@ -104,6 +105,7 @@ public static class QuorumServiceCollectionExtensions
     {
         services.AddStartSettings();
         MissingKeys.AddTo(services);
+        ServiceHost.AddTo(services);
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<QuorumMonitorSettings>, QuorumMonitorSettingsValidator>());
         services.TryAddSingleton(TimeProvider.System);
@@ -130,12 +132,17 @@ public static class QuorumServiceCollectionExtensions
 
     private static QuorumMonitor Create(IServiceProvider provider, string? key)
     {
-        ILogger logger = provider.GetRequiredService<ILogger<QuorumMonitor>>();
+        SafeLogger logger = new(provider.GetRequiredService<ILogger<QuorumMonitor>>());
         QuorumMonitorSettings settings = provider.GetStartSettings(key);
         SettingsSection.WarnOfUnknownKeys<QuorumMonitorSettings>(provider, key, logger);
         SettingsSection.WarnOfMergedMonitors(provider, key, settings, logger);
-        return new QuorumMonitor(
+        QuorumMonitor monitor = new(
             settings.ToOptions(error => logger.HandlerFailed(error)),
             RegisteredClock.Choose(provider, settings.Name, logger));
+        monitor.StartInHost = new LoggedMonitor(monitor, logger).Start;
+
+        // A host that stops without having started stops none of its services. A wait must not start its monitor then.
+        _ = provider.GetService<IHostApplicationLifetime>()?.ApplicationStopped.Register(monitor.Dispose);
+        return monitor;
     }
 }

@@ -1,14 +1,45 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Quorum.Managed.Hosting;
 
-// What a service needs of its host. Watchers: the host's monitors and elections.
-internal sealed record ServiceHost(
-    IHostApplicationLifetime Lifetime, HostOptionsReader Options, WatcherService[] Watchers, ILogger Logger)
+// What a background service needs of its host. Each host has one.
+//
+// The service finds the host, because the host cannot find the service: a wrapper can hide it, and asking the container
+// for the hosted services constructs the transient ones again.
+internal sealed class ServiceHost(IServiceProvider services)
 {
     public static readonly TimeSpan DefaultExitDelay = TimeSpan.FromSeconds(1);
+
+    private static readonly ConditionalWeakTable<object, ServiceHost> ByOwner = [];
+    private static readonly AsyncLocal<ServiceHost?> Starting = new();
+
+    private readonly ConcurrentQueue<WatcherService> _watchers = [];
+
+    // The host whose start has led to the calling code. It is how a service finds its host if its monitor or election
+    // is not the host's, but a fake or the program's own.
+    public static ServiceHost? Current => Starting.Value;
+
+    // Null if the program uses the container without a host.
+    public IHostApplicationLifetime? Lifetime { get; } = services.GetService<IHostApplicationLifetime>();
+
+    public HostOptionsReader Options { get; } = new(services);
+
+    public ILoggerFactory Loggers { get; } = services.GetRequiredService<ILoggerFactory>();
+
+    public static void AddTo(IServiceCollection registered)
+    {
+        registered.TryAddSingleton<ServiceHost>();
+        registered.TryAddEnumerable(ServiceDescriptor.Transient<IHostedService, StartMarker>());
+    }
+
+    // The host of the monitor or the election that runs the work, whatever wrapper the service has around it.
+    public static ServiceHost? Of(PeriodWork? work) =>
+        work is not null && ByOwner.TryGetValue(work.Owner, out ServiceHost? host) ? host : null;
 
     public static void CheckExitDelay(TimeSpan delay)
     {
@@ -18,27 +49,30 @@ internal sealed record ServiceHost(
         }
     }
 
-    // Sets ConditionalWork.Host in all services that have such work. Call it before any service starts.
-    public static void Attach(IServiceProvider services)
+    public void Add(WatcherService watcher)
     {
-        IHostedService[] all = [.. services.GetServices<IHostedService>()];
-        WatcherService[] watchers = [.. all.OfType<WatcherService>()];
-        foreach (IConditionalService service in all.OfType<IConditionalService>())
-        {
-            service.Work.Host = new ServiceHost(
-                services.GetRequiredService<IHostApplicationLifetime>(),
-                new HostOptionsReader(services),
-                watchers,
-                services.GetRequiredService<ILoggerFactory>().CreateLogger(service.GetType()));
-        }
+        _watchers.Enqueue(watcher);
+        ByOwner.AddOrUpdate(watcher.Owner, this);
     }
 
-    // The setting of the monitor or the election that runs the work, whatever wrapper the service has around it. If the
-    // program has created that object itself, it has no settings, and gets those of the host's with the same name.
+    // The setting of the monitor or the election that runs the work. If the program has created that object itself, it
+    // has no settings, and gets those of the host's with the same name.
     public TimeSpan ExitDelayOf(PeriodWork work)
     {
-        WatcherService? watcher = Array.Find(Watchers, each => each.Runs(work.Owner))
-            ?? Array.Find(Watchers, each => each.HasNameOf(work.Owner));
+        WatcherService? watcher = _watchers.FirstOrDefault(each => ReferenceEquals(each.Owner, work.Owner))
+            ?? _watchers.FirstOrDefault(each => each.HasNameOf(work.Owner));
         return watcher?.ExitDelay ?? DefaultExitDelay;
+    }
+
+    // Sets Current. A host constructs its services and starts them in one asynchronous method, so the value flows from
+    // this constructor to each of them. It would not flow from StartAsync. The class is transient, so that the host
+    // constructs it even if the program has asked for the hosted services before.
+    internal sealed class StartMarker : IHostedService
+    {
+        public StartMarker(ServiceHost host) => Starting.Value = host;
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

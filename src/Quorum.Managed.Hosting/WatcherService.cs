@@ -5,12 +5,21 @@ namespace Quorum.Managed.Hosting;
 
 // Starts and stops a monitor or an election with the host. It stops after all other services, because their work still
 // uses the monitor or election.
-internal abstract class WatcherService(IServiceProvider services) : IHostedLifecycleService
+internal abstract class WatcherService : IHostedLifecycleService
 {
-    public abstract TimeSpan ExitDelay { get; }
+    private readonly IServiceProvider _services;
 
-    // Whether it runs this monitor or election.
-    public abstract bool Runs(object owner);
+    protected WatcherService(IServiceProvider services, object owner)
+    {
+        _services = services;
+        Owner = owner;
+        services.GetRequiredService<ServiceHost>().Add(this);
+    }
+
+    // The monitor or the election.
+    public object Owner { get; }
+
+    public abstract TimeSpan ExitDelay { get; }
 
     // Several monitors can have one name.
     public abstract bool HasNameOf(object owner);
@@ -18,8 +27,7 @@ internal abstract class WatcherService(IServiceProvider services) : IHostedLifec
     // The host calls this before it starts any service.
     public virtual Task StartingAsync(CancellationToken cancellationToken)
     {
-        ServiceHost.Attach(services);
-        services.GetRequiredService<MissingKeys>().WarnOnce();
+        _services.GetRequiredService<MissingKeys>().WarnOnce();
         return Task.CompletedTask;
     }
 

@@ -4,7 +4,10 @@ namespace Quorum.Managed;
 /// The part of <see cref="QuorumMonitor"/> that your code needs. Depend on this interface, so that a test can replace
 /// the monitor with a <c>FakeQuorumMonitor</c> of the package Quorum.Managed.Testing.
 /// </summary>
-/// <remarks>All members are thread-safe. Starting and disposing are for the owner of the monitor.</remarks>
+/// <remarks>
+/// All members are thread-safe. Starting and disposing are for the owner of the monitor. If a .NET host has created the
+/// monitor and does not run yet, the methods that wait or watch start the monitor.
+/// </remarks>
 public interface IQuorumMonitor
 {
     /// <summary>Raised for each new <see cref="QuorumSnapshot.Version"/>, in order, one at a time.</summary>

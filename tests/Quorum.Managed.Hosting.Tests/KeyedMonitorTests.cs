@@ -76,8 +76,10 @@ public sealed class KeyedMonitorTests : HostFixture
     public void Second_call_with_the_same_key_adds_no_second_monitor()
     {
         ServiceCollection services = new();
-        services.AddKeyedQuorumMonitor("east").AddKeyedQuorumMonitor("east");
-        Assert.That(services.Count(static service => service.ServiceType == typeof(IHostedService)), Is.EqualTo(1));
+        int afterFirstCall = services.AddKeyedQuorumMonitor("east").Count(IsHosted);
+        Assert.That(services.AddKeyedQuorumMonitor("east").Count(IsHosted), Is.EqualTo(afterFirstCall));
+
+        static bool IsHosted(ServiceDescriptor service) => service.ServiceType == typeof(IHostedService);
     }
 
     [Test]

@@ -29,7 +29,7 @@ public sealed class MissingKeyTests
             services.GetService<ILeaderElection>(), Is.SameAs(services.GetKeyedService<LeaderElection>("billing"))));
 
         Assert.That(warnings.Select(static line => line.Split(' ')[0]), Is.EqualTo(["Job", "Helper"]));
-        Assert.That(warnings, Has.All.Contains("first one, 'billing'"));
+        Assert.That(warnings, Has.None.Contains("'billing'"), "another container can give another election");
         Assert.That(warnings[0], Does.Contain("[FromKeyedServices(\"reports\")] ILeaderElection election"));
     }
 
@@ -88,7 +88,7 @@ public sealed class MissingKeyTests
 
         string[] warnings = await RunAsync();
         Assert.That(warnings, Has.Length.EqualTo(isTaken ? 0 : 1));
-        Assert.That(warnings, Has.All.Match("^Local .*'default'.*\"east\""));
+        Assert.That(warnings, Has.All.Match("^Local .*\"east\""));
     }
 
     [TestCase("Endpoint", 1)]
