@@ -138,13 +138,10 @@ public static partial class PackageFeed
         return await process.WaitAsync(Wait.BuildBound);
     }
 
-    /// <summary>
-    /// Runs the only line of a page that begins so, in a folder, as it is written there, or with another package.
-    /// </summary>
-    public static async Task RunLineAsync(string page, string start, string folder, string package = "Quorum.Managed")
+    /// <summary>Runs the only line of a page that begins so, in a folder, as it is written there.</summary>
+    public static async Task RunLineAsync(string page, string start, string folder)
     {
-        string line = Read(page).Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal))
-            .Replace("Quorum.Managed ", package + " ", StringComparison.Ordinal);
+        string line = Read(page).Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal));
         await RunAsync("bash", "-c", $"cd \"$0\" && export DOTNET_CLI_HOME=\"$0\" && {line}", folder);
     }
 

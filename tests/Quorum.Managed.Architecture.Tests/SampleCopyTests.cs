@@ -228,12 +228,12 @@ public sealed class SampleCopyTests
     private static string ProgramOf(string sample) =>
         Path.Combine(Copies, sample, "bin/Release/net10.0", sample + ".dll");
 
-    // The template's files get what the page shows. The package takes the place of the reference to a clone.
+    // The template's files get what the page shows. The feed of the tests takes the place of add-feed.sh.
     private static async Task FollowGuideAsync()
     {
         await PackageFeed.RunLineAsync(Guide, "dotnet new", Copies);
         string project = Path.Combine(Copies, "Writer");
-        await PackageFeed.RunLineAsync("README.md", "dotnet add package", project, "Quorum.Managed.Hosting");
+        await PackageFeed.RunLineAsync(Guide, "dotnet add package", project);
         string[] blocks = [.. PackageFeed.Read(Guide).Split("```csharp\n").Skip(1).Select(Code)];
         string[] added = blocks[0].Split("\n\n", 2);
         string path = Path.Combine(project, "Program.cs");
