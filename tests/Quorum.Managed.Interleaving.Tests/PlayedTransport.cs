@@ -13,6 +13,9 @@ internal sealed class PlayedTransport : IpcTransport
     // Whether callers can be held up, as on a busy machine, for longer than the daemon ever needs for an answer.
     public bool HoldsCallersUp { get; init; }
 
+    // All requests so far, in the order in which they were sent.
+    public List<byte> Sent { get; } = [];
+
     public override SafeHandle PollHandle => throw new NotSupportedException();
 
     // The daemon: answers in order, at once or after some milliseconds, while there are callers.
@@ -45,6 +48,7 @@ internal sealed class PlayedTransport : IpcTransport
         Expect.That(_requests.Count + _responses.Count == 0 && !_isAnswering, "two requests are in flight");
         byte first = request[0];
         Schedule.Point();
+        Sent.Add(first);
         _requests.Enqueue(first);
         return true;
     }

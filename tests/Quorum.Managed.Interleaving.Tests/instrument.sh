@@ -51,6 +51,10 @@ copy Requests Nobody RequestChannel 'ThreadPool.UnsafeQueueUserWorkItem\(this, p
 # The flag is taken back after the look at the turn.
 copy Requests LateFlag RequestChannel 'Volatile.Write\(ref _isQueued, 0\);(\s+)TryAdvanceAwaited\(WaitBudget.OfPool\);' \
     'TryAdvanceAwaited(WaitBudget.OfPool);\1Volatile.Write(ref _isQueued, 0);'
+# A caller that blocks does not look for the awaited requests that have arrived before it.
+copy Requests Overtaking RequestChannel 'AcceptArrived\(\);(\s+long last)' '\1'
+# The time of an earlier late answer is kept.
+copy Requests StaleTime RequestChannel '_takenAt = 0;(\s+return true;)' '\1'
 
 copy Core Real
 # A reader does not wait for the tokens of the period that has ended.

@@ -29,6 +29,19 @@ public class AbortTests : RawDaemonFixture
     }
 
     [Test]
+    public void Abort_without_a_cause_throws_and_leaves_the_connection_usable()
+    {
+        (IpcConnection connection, RawPeer peer) = Connect();
+        using (connection)
+        using (peer)
+        {
+            Assert.Throws<ArgumentNullException>(() => connection.Abort(IpcStage.Event, null!));
+            Assert.That(peer.SendEvent(new byte[60]));
+            Assert.That(connection.TryReadEvent(new byte[64]), Is.EqualTo(60));
+        }
+    }
+
+    [Test]
     [Category(Lane.Slow)]
     public void Abort_ends_a_caller_that_reads_events([Values] bool async)
     {

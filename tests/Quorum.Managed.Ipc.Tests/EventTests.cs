@@ -90,7 +90,7 @@ public class EventTests(IpcConnectionType transport) : RawDaemonFixture(transpor
         {
             Task waiting = async
                 ? connection.WaitForEventAsync().AsTask()
-                : OwnThread.Run(() => connection.WaitForEvent(Timeout.InfiniteTimeSpan));
+                : OwnThread.RunUntilAsleep(() => connection.WaitForEvent(Timeout.InfiniteTimeSpan));
             connection.Dispose();
             try
             {
@@ -98,7 +98,7 @@ public class EventTests(IpcConnectionType transport) : RawDaemonFixture(transpor
             }
             catch (ObjectDisposedException)
             {
-                // The wait began after the disposal.
+                // The thread slept somewhere else, and its wait began after the disposal.
             }
 
             Assert.Throws<ObjectDisposedException>(() => connection.TryReadEvent(_buffer));
@@ -177,7 +177,7 @@ public class EventTests(IpcConnectionType transport) : RawDaemonFixture(transpor
         {
             Task waiting = async
                 ? connection.WaitForEventAsync().AsTask()
-                : OwnThread.Run(() => connection.WaitForEvent(Timeout.InfiniteTimeSpan));
+                : OwnThread.RunUntilAsleep(() => connection.WaitForEvent(Timeout.InfiniteTimeSpan));
             peer.Die();
             await Wait.ForAsync(waiting);
             Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(_buffer));

@@ -145,10 +145,11 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     public async Task ConnectAsync_that_is_cancelled_ends_at_once()
     {
         using CancellationTokenSource cancel = new();
-        ValueTask<IpcConnection> connecting = IpcConnection.ConnectAsync(Options, cancel.Token);
+        IpcConnectionOptions options = Options with { ConnectTimeout = Timeout.InfiniteTimeSpan };
+        Task<IpcConnection> connecting = IpcConnection.ConnectAsync(options, cancel.Token).AsTask();
         using RawPeer peer = Daemon.Accept();
         await cancel.CancelAsync();
-        Assert.That(async () => await connecting, Throws.InstanceOf<OperationCanceledException>());
+        Assert.That(() => Wait.ForAsync(connecting), Throws.InstanceOf<OperationCanceledException>());
         peer.WaitClosed();
     }
 
@@ -214,6 +215,13 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
         yield return Case("rings too small", static good => good with { MaxMessageSize = 12327 });
         yield return Case("rings too large", static good => good with { MaxMessageSize = int.MaxValue });
         yield return Case("no time to connect", static good => good with { ConnectTimeout = TimeSpan.Zero });
+        yield return Case(
+            "more than a day to connect",
+            static good => good with
+            {
+                Addresses = [IpcAddress.Abstract("quorum-test-without-listener")],
+                ConnectTimeout = TimeSpan.FromDays(1) + TimeSpan.FromTicks(1),
+            });
         yield return Case("no strategy", static good => good with { WaitStrategy = WaitStrategy.None });
         yield return Case("a relative directory", static good => good with { SharedMemoryDirectory = "shm" });
         yield return Case("no address", static good => good with { Addresses = [] });

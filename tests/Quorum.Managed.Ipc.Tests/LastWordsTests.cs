@@ -1,4 +1,5 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
 namespace Quorum.Managed.Ipc.Tests;
@@ -48,6 +49,7 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
             connection.Abort(IpcStage.Request, new InvalidDataException("no response looks like this"));
             Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(new byte[64]));
             Assert.Throws<IpcClosedException>(() => connection.WaitForEvent(Long));
+            Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
         }
     }
 
@@ -83,5 +85,6 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
         IpcClosedException e = Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(buffer))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ENOTCONN));
         Assert.Throws<IpcClosedException>(() => connection.WaitForEvent(Long));
+        Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
     }
 }

@@ -56,14 +56,15 @@ public class PollHandleTests(IpcConnectionType transport, WaitStrategy strategy)
     }
 
     [Test]
-    public void Closing_it_leaves_the_connections_own_descriptor_open()
+    public void It_is_the_same_handle_until_it_is_closed_and_Dispose_closes_it()
     {
-        SafeHandle handle = Connection.PollHandle;
-        Assert.That(Connection.PollHandle, Is.SameAs(handle));
-        string target = new FileInfo($"/proc/self/fd/{handle.DangerousGetHandle()}").LinkTarget!;
-        handle.Dispose();
-        int left = Directory.GetFiles("/proc/self/fd").Count(path => new FileInfo(path).LinkTarget == target);
-        bool isEpoll = Transport == IpcConnectionType.Socket;
-        Assert.That(left, isEpoll ? Is.GreaterThanOrEqualTo(0) : Is.GreaterThan(0), "epoll descriptors are all alike");
+        SafeHandle first = Connection.PollHandle;
+        Assert.That(Connection.PollHandle, Is.SameAs(first));
+        first.Dispose();
+        SafeHandle second = Connection.PollHandle;
+        Assert.That(second.IsClosed, Is.False);
+        Connection.Dispose();
+        Assert.That(second.IsClosed);
+        Assert.Throws<ObjectDisposedException>(() => _ = Connection.PollHandle);
     }
 }

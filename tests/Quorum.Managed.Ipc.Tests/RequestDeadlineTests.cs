@@ -72,9 +72,10 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
     {
         using RawDaemon silent = new();
         IpcConnectionOptions options =
-            Options with { Addresses = [IpcAddress.Abstract(silent.Name)], ConnectTimeout = TimeSpan.FromSeconds(7) };
-        IpcException e = Assert.ThrowsAsync<IpcException>(
-            () => new IpcConnector(options, default).ConnectAsync(blocking, CancellationToken.None).AsTask())!;
-        Assert.That(e.Message, Does.Contain("within 7 s"));
+            Options with { Addresses = [IpcAddress.Abstract(silent.Name)], ConnectTimeout = TimeSpan.FromHours(1) };
+        Task connecting = OwnThread.Run(
+            () => new IpcConnector(options, default).ConnectAsync(blocking, CancellationToken.None).AsTask()).Unwrap();
+        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting))!;
+        Assert.That(e.Message, Does.Contain("within 3600 s"));
     }
 }

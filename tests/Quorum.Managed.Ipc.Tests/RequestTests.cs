@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
@@ -98,7 +99,7 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
     {
         using CancellationTokenSource cancel = new();
         byte[] response = new byte[64];
-        Task<int> first = Connection.RequestAsync(Ask, response, Long, cancel.Token).AsTask();
+        Task<int> first = Connection.RequestAsync(Ask, response, Timeout.InfiniteTimeSpan, cancel.Token).AsTask();
         _ = Peer.ReadRequest();
         await cancel.CancelAsync();
         Assert.That(() => Wait.ForAsync(first), Throws.InstanceOf<OperationCanceledException>());
@@ -108,6 +109,26 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
         Peer.Respond(RawPeer.QuorateResponse(false));
         await Wait.ForAsync(second);
         Assert.That(response[24], Is.Zero);
+    }
+
+    [Test]
+    [SuppressMessage("Reliability", "CA2012", Justification = "The test makes this mistake on purpose.")]
+    public async Task Result_that_is_taken_too_early_throws_and_each_caller_still_gets_its_own_response()
+    {
+        byte[] firstResponse = new byte[32];
+        ValueTask<int> first = Connection.RequestAsync(Ask, firstResponse, Long);
+        Assert.Throws<InvalidOperationException>(() => _ = first.Result);
+        Task<int> awaited = first.AsTask();
+        Task<int> second = Start(async: true, Long, out byte[] secondResponse);
+        foreach (bool quorate in (bool[])[true, false])
+        {
+            _ = Peer.ReadRequest();
+            Peer.Respond(RawPeer.QuorateResponse(quorate));
+        }
+
+        Assert.That(await Wait.ForAsync(Task.WhenAll(awaited, second)), Is.All.EqualTo(32));
+        Assert.That(firstResponse, Is.EqualTo(RawPeer.QuorateResponse(true)));
+        Assert.That(secondResponse[..32], Is.EqualTo(RawPeer.QuorateResponse(false)));
     }
 
     [Test]

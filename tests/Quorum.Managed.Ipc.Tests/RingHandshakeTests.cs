@@ -1,3 +1,4 @@
+using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
 namespace Quorum.Managed.Ipc.Tests;
@@ -19,18 +20,23 @@ public class RingHandshakeTests : RawDaemonFixture
     [Test]
     public async Task Connect_takes_an_answer_that_comes_in_pieces([Values] bool async)
     {
-        (IpcConnection connection, RawPeer _) = await ConnectAsync(async, static peer =>
+        // With a timeout, a client that has missed a piece would look once more when its time is over.
+        IpcConnectionOptions options = Options with { ConnectTimeout = Timeout.InfiniteTimeSpan };
+        Task<IpcConnection> connecting = async
+            ? IpcConnection.ConnectAsync(options).AsTask()
+            : OwnThread.Run(() => IpcConnection.Connect(options));
+        RawPeer peer = Daemon.Accept();
+        string[] names = peer.CreateRings();
+        byte[] answer = RawPeer.Acceptance(1, 65536, names[0], names[1], names[2]);
+        foreach (Range piece in (Range[])[0..1, 1..4001, 4001..^1, ^1..])
         {
-            string[] names = peer.CreateRings();
-            byte[] answer = RawPeer.Acceptance(1, 65536, names[0], names[1], names[2]);
-            peer.Send(answer.AsSpan(0, 1));
-            peer.Send(answer.AsSpan(1, 4000));
-            peer.Send(answer.AsSpan(4001));
-        });
-        using (connection)
-        {
-            Assert.That(connection.MaxMessageSize, Is.EqualTo(65536));
+            peer.Send(answer.AsSpan(piece));
+            await Wait.UntilAsync(() => !peer.HasUnreadBytes(), $"the client reading the bytes {piece}");
         }
+
+        using IpcConnection connection = await Wait.ForAsync(connecting);
+        Assert.That(peer.SendEvent(new byte[60]));
+        Assert.That(connection.TryReadEvent(new byte[64]), Is.EqualTo(60));
     }
 
     // Over sockets the daemon cannot send an event that early: the client's address does not exist yet.

@@ -23,6 +23,25 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
     }
 
     [Test]
+    public async Task Request_that_does_not_fit_into_the_ring_waits_and_overwrites_nothing([Values] bool async)
+    {
+        byte[] first = RawPeer.Request(1, 40_000);
+        byte[] second = RawPeer.Request(2, 40_000);
+
+        // The daemon answers the first request, but leaves it in the ring.
+        Peer.Respond(RawPeer.QuorateResponse(true));
+        _ = Connection.Request(first, new byte[64], Long);
+        Task<int> asking = async
+            ? Connection.RequestAsync(second, new byte[64], Long).AsTask()
+            : OwnThread.RunUntilAsleep(() => Connection.Request(second, new byte[64], Long));
+        Assert.That(Peer.RequestRing.SemaphoreValue, Is.EqualTo(1));
+        Assert.That(Peer.ReadRequest().SequenceEqual(first));
+        Assert.That(Peer.ReadRequest().SequenceEqual(second));
+        Peer.Respond(RawPeer.QuorateResponse(true));
+        Assert.That(await Wait.ForAsync(asking), Is.EqualTo(32));
+    }
+
+    [Test]
     public void Dispose_during_a_request_counts_the_client_out_of_the_rings([Values] bool async)
     {
         Task<int> asking = Start(async, Timeout.InfiniteTimeSpan, out _);

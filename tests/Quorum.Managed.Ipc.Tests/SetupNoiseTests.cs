@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
@@ -29,4 +30,33 @@ public class SetupNoiseTests(WaitStrategy strategy) : RequestFixture(IpcConnecti
         Peer.Respond(RawPeer.QuorateResponse(true));
         Assert.That(await Wait.ForAsync(asking), Is.EqualTo(32));
     }
+
+    // Otherwise endless noise would keep a request from ever timing out. A test cannot keep noise coming without a gap,
+    // so it calls the transport's wait itself.
+    [Test]
+    public void A_wait_whose_time_is_over_ends_although_there_is_more_noise()
+    {
+        Peer.Send(new byte[20_000]);
+        TransportOf(Connection).WaitForResponse(TimeSpan.Zero);
+        Assert.That(Peer.HasUnreadBytes());
+    }
+
+    [Test]
+    public async Task A_wait_ends_with_the_response_behind_the_noise_or_with_the_daemon([Values] bool dies)
+    {
+        Peer.Send(new byte[200]);
+        if (dies)
+        {
+            Peer.Die();
+        }
+        else
+        {
+            Peer.Respond(RawPeer.QuorateResponse(true));
+        }
+
+        await Wait.ForAsync(OwnThread.Run(() => TransportOf(Connection).WaitForResponse(2 * Long)));
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_transport")]
+    private static extern ref IpcTransport TransportOf(IpcConnection connection);
 }

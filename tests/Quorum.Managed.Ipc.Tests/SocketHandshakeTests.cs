@@ -127,27 +127,21 @@ public class SocketHandshakeTests() : RawDaemonFixture(IpcConnectionType.Socket)
         Assert.That(e.Stage, Is.EqualTo(IpcStage.Map));
     }
 
+    // The daemon grants more than the kernel allows for a datagram. A longer datagram would close the connection.
     [Test]
-    public void Dispose_leaves_no_descriptor()
+    public async Task Request_as_large_as_the_connection_allows_does_not_close_it()
     {
-        static int Descriptors() => Directory.GetFiles("/proc/self/fd").Length;
-        Cycle();
-        int before = Descriptors();
-        for (int i = 0; i < 50; i++)
+        (IpcConnection connection, RawPeer peer) =
+            Connect(answer: static peer => peer.AcceptSocket(IpcConnectionOptions.LargestMaxMessageSize));
+        using (connection)
+        using (peer)
+        using (CancellationTokenSource cancel = new())
         {
-            Cycle();
-        }
-
-        Wait.Until(() => Descriptors() < before + 10, "the end of the descriptors");
-
-        void Cycle()
-        {
-            (IpcConnection connection, RawPeer peer) = Connect();
-            _ = connection.PollHandle;
-            Task waiting = connection.WaitForEventAsync().AsTask();
-            connection.Dispose();
-            Wait.ForAsync(waiting).GetAwaiter().GetResult();
-            peer.Dispose();
+            // The call has tried to send its request when it returns its task.
+            Task<int> asking =
+                connection.RequestAsync(new byte[connection.MaxMessageSize], new byte[64], Long, cancel.Token).AsTask();
+            await cancel.CancelAsync();
+            Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
         }
     }
 

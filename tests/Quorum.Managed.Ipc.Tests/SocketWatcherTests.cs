@@ -45,6 +45,14 @@ public sealed class SocketWatcherTests
         await Wait.ForAsync(Task.WhenAll(before, after));
     }
 
+    [Test]
+    public async Task Last_connection_closes_the_descriptors_for_waiting_even_at_the_limit_of_open_files()
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
+        await using NodeProcess peer = NodeProcess.Start(["dotnet", program, "watcher"], [], keepOutput: true);
+        Assert.That((await peer.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, peer.Error);
+    }
+
     // A socket that receives what it sends.
     private static UnixSocket Looped()
     {

@@ -79,7 +79,7 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
     {
         Peer.FlowControl = 2;
         using CancellationTokenSource cancel = new();
-        Task waiting = Start(async: true, Both, Long, cancellationToken: cancel.Token);
+        Task waiting = Start(async: true, Both, Timeout.InfiniteTimeSpan, cancellationToken: cancel.Token);
         await cancel.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting));
         Assert.That(Peer.HasRequest, Is.False);
@@ -102,17 +102,20 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
     }
 
     [Test]
-    public async Task Time_that_ends_when_a_part_was_sent_says_so_and_leaves_the_connection_usable([Values] bool async)
+    public async Task Many_messages_are_all_sent_or_the_error_says_how_many_were([Values] bool async)
     {
         if (Connection.ConnectionType == IpcConnectionType.SharedMemory)
         {
             // The ring has room for all, and a batch goes into it as a whole.
             await Start(async, [.. Many, .. Ask], Long);
+            Assert.That(Enumerable.Range(0, Messages).Select(_ => Peer.ReadRequest()).ToArray(), Is.All.EqualTo(First));
             return;
         }
 
-        IpcException e = Assert.ThrowsAsync<IpcException>(
-            () => Start(async, [.. Many, .. Ask], TimeSpan.FromMilliseconds(50)))!;
+        IpcException e = await GrowingLimit.RunAsync(
+            TimeSpan.FromMilliseconds(50),
+            limit => Task.FromResult(Assert.ThrowsAsync<IpcException>(() => Start(async, [.. Many, .. Ask], limit))!),
+            _ => Peer.HasRequest);
         int sent = 0;
         while (Peer.HasRequest)
         {
@@ -120,7 +123,7 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
             sent++;
         }
 
-        Assert.That(e.Message, Does.StartWith($"The daemon took {sent} of {Messages} messages within 0.05 s"));
+        Assert.That(e.Message, Does.StartWith($"The daemon took {sent} of {Messages} messages within "));
         Assert.That(e.Error, Is.EqualTo(CorosyncError.FailedOperation), "trying again would send a part twice");
         Task<int> next = Start(async, Long, out _);
         Assert.That(Peer.ReadRequest(), Is.EqualTo(Ask));

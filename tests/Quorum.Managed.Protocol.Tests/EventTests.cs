@@ -123,6 +123,17 @@ internal sealed class EventTests
     }
 
     [Test]
+    public void Quorum_event_of_the_largest_cluster_can_be_made_and_one_with_a_node_more_cannot()
+    {
+        NodeId[] most = new NodeId[WireLimits.MaxNodes];
+        NodeId[] tooMany = [.. most, default];
+        Assert.That(new QuorumChangedEvent(true, Ring, most).Members.Length, Is.EqualTo(most.Length));
+        Assert.That(new QuorumChangedV0Event(true, 1, most).Members.Length, Is.EqualTo(most.Length));
+        Assert.That(() => new QuorumChangedEvent(true, Ring, tooMany).Quorate, Throws.ArgumentException);
+        Assert.That(() => new QuorumChangedV0Event(true, 1, tooMany).Quorate, Throws.ArgumentException);
+    }
+
+    [Test]
     public void Read_of_a_count_that_lies_throws(
         [Values(5, 385, int.MaxValue, int.MinValue, -1, 0x4000_0000)] int count, [Values(0, 1, 2, 3, 4)] int which)
     {
@@ -142,8 +153,9 @@ internal sealed class EventTests
     [Test]
     public void Read_of_a_list_behind_the_size_in_the_header_throws()
     {
+        // The bytes hold ten members, but the message ends after three.
         byte[] source = [.. V0, .. V0];
-        source[40] = 20;
+        source[40] = 10;
 
         Assert.That(() => Rewriters.V0(source, source), Throws.TypeOf<WireFormatException>());
     }

@@ -18,8 +18,12 @@ internal sealed class HarmlessRequestTests
 {
     private const int PrefixBit = 8;
 
-    private static readonly Gen<string> Names =
-        Gen.OneOf(Gen.Char['!', '~'], Gen.Char, Gen.Const('\0')).Array[0, 300].Select(static c => new string(c));
+    // Most names are valid. The others are too long, or have a NUL or any other character somewhere.
+    private static readonly Gen<string> Names = Gen.Select(
+        Gen.Char['!', '~'].Array[0, 300],
+        Gen.Frequency((2, Gen.Const('k')), (1, Gen.Char), (1, Gen.Const('\0'))),
+        Gen.Int[0, 300],
+        static (plain, other, at) => new string(plain).Insert(at % (plain.Length + 1), new string(other, 1)));
 
     private static IEnumerable<Type> RequestTypes => typeof(WireLimits).Assembly.GetTypes()
         .Where(static type => type.IsValueType && type.GetInterfaces().Any(static i =>
@@ -77,42 +81,51 @@ internal sealed class HarmlessRequestTests
 
     // Tracking one key, without the bit 8, kills a daemon on some keys of the statistics map.
     [Test]
-    public void Tracker_is_for_a_prefix_and_in_the_statistics_map_for_additions_and_deletions() =>
-        Gen.Select(Gen.Enum<CmapMap>(), Names, Gen.Int[-1, 20], Gen.ULong).Sample((map, name, changes, tag) =>
+    public void Tracker_is_for_a_prefix_and_in_the_statistics_map_for_additions_and_deletions()
+    {
+        HashSet<CmapMap> written = [];
+        foreach (CmapMap map in Enum.GetValues<CmapMap>())
         {
-            byte[] bytes = new byte[296];
-            try
+            for (int changes = -1; changes <= 20; changes++)
             {
-                new CmapTrackAddRequest(map, name, (CmapChanges)changes, tag).WriteTo(bytes);
-            }
-            catch (ArgumentException)
-            {
-                return true;
-            }
+                byte[] bytes = new byte[296];
+                if (!IsWritten(() => new CmapTrackAddRequest(map, "k", (CmapChanges)changes, 1).WriteTo(bytes)))
+                {
+                    continue;
+                }
 
-            int what = MemoryMarshal.Read<int>(bytes.AsSpan(280));
-            return (what & PrefixBit) != 0
-                && what < 16
-                && (map == CmapMap.Configuration || what == (PrefixBit | 1 | 4))
-                && EndsWithNul(bytes, 16);
-        });
+                written.Add(map);
+                Assert.That(
+                    MemoryMarshal.Read<int>(bytes.AsSpan(280)),
+                    map == CmapMap.Configuration ? Is.InRange(PrefixBit, 15) : Is.EqualTo(PrefixBit | 1 | 4),
+                    $"{map}, changes {changes}");
+            }
+        }
+
+        Assert.That(written, Does.Contain(CmapMap.Configuration).And.Contain(CmapMap.Statistics));
+    }
 
     [Test]
-    public void Name_that_is_written_ends_with_a_NUL_and_has_none_inside() =>
-        Names.Sample(static name =>
-        {
-            byte[] bytes = new byte[296];
-            try
+    public void Name_that_is_written_ends_with_a_NUL_and_has_none_inside([Values] bool isTracker)
+    {
+        int written = 0;
+        Names.Sample(
+            name =>
             {
-                new CmapIterInitRequest(name).WriteTo(bytes);
-            }
-            catch (ArgumentException)
-            {
-                return true;
-            }
+                byte[] bytes = new byte[296];
+                if (IsWritten(() => isTracker
+                    ? new CmapTrackAddRequest(CmapMap.Configuration, name, CmapChanges.All, 1).WriteTo(bytes)
+                    : new CmapIterInitRequest(name).WriteTo(bytes)))
+                {
+                    Interlocked.Increment(ref written);
+                    return EndsWithNul(bytes, 16);
+                }
 
-            return EndsWithNul(bytes, 16);
-        });
+                return true;
+            },
+            iter: 300);
+        Assert.That(written, Is.Positive, "every name was refused");
+    }
 
     [Test]
     public void Default_value_of_a_request_with_a_name_cannot_be_written()
@@ -140,6 +153,18 @@ internal sealed class HarmlessRequestTests
     }
 
     private delegate int Writer(Span<byte> destination);
+
+    private static bool IsWritten(Func<int> write)
+    {
+        try
+        {
+            return write() > 0;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
 
     private static bool EndsWithNul(byte[] bytes, int at)
     {

@@ -1,3 +1,6 @@
+using Quorum.Managed.Protocol.Cfg;
+using Quorum.Managed.Protocol.Cmap;
+using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Protocol.Tests;
@@ -118,6 +121,22 @@ internal sealed class ResponseTests
         Assert.That(
             QuorumTypeResponse.Read(Hex.Bytes(Refusal), QuorumResponseIds.ModelGetType),
             Is.EqualTo(new QuorumTypeResponse(StatusResponse.RefusalId, CorosyncError.InvalidParam, QuorumType.Free)));
+
+    // A refusal ends before the number. An answer with an error has one, but the daemon has not set it.
+    [TestCase(Refusal)]
+    [TestCase("00000000 EEEEEEEE 20000000 EEEEEEEE 07000000 EEEEEEEE EEEEEEEE EEEEEEEE")]
+    public void Number_of_another_service_with_an_error_gives_the_error_and_no_number(string hex)
+    {
+        const CorosyncError Error = CorosyncError.InvalidParam;
+        byte[] bytes = Hex.Bytes(hex);
+        Assert.That(
+            LocalGetResponse.Read(bytes, LocalGetRequest.ResponseId), Is.EqualTo(new LocalGetResponse(Error, default)));
+        Assert.That(
+            CpgLocalGetResponse.Read(bytes, CpgLocalGetRequest.ResponseId),
+            Is.EqualTo(new CpgLocalGetResponse(Error, default)));
+        CmapHandleResponse iterator = CmapHandleResponse.Read(bytes, CmapIterInitRequest.ResponseId);
+        Assert.That((iterator.Error, iterator.Handle), Is.EqualTo((Error, 0ul)));
+    }
 
     [Test]
     public void QuorumType_is_written_as_on_the_wire()

@@ -11,6 +11,8 @@ public sealed record HeldResources(IReadOnlyList<string> Targets, int Mappings, 
     // The runtime starts and ends threads of its own, for the pool and for compilation.
     private const int SpareThreads = 40;
 
+    private const int LeakRounds = 16;
+
     /// <summary>Takes a snapshot.</summary>
     public static HeldResources Take()
     {
@@ -24,11 +26,34 @@ public sealed record HeldResources(IReadOnlyList<string> Targets, int Mappings, 
             held.SharedMemory.Count);
     }
 
-    /// <summary>Waits until this process holds nothing more than before.</summary>
+    /// <summary>
+    /// Repeats a round while no finalizer can run, and returns at once which descriptors and mappings the rounds have
+    /// left behind. A leak grows with each round. What the runtime opens for a moment, such as the pipe of a thread
+    /// that starts, does not. So only growth by at least half the number of rounds counts.
+    /// </summary>
+    /// <param name="round">Has closed everything that it opens when it ends. No other test may run meanwhile.</param>
+    public static async Task<IReadOnlyList<string>> LeakedByAsync(Func<Task> round)
+    {
+        ArgumentNullException.ThrowIfNull(round);
+
+        // The runtime opens some things at first use, and keeps them.
+        await round();
+        using PausedFinalizers paused = new();
+        HeldResources before = Take();
+        for (int i = 0; i < LeakRounds; i++)
+        {
+            await round();
+        }
+
+        return Take().Since(before, spare: (LeakRounds / 2) - 1);
+    }
+
+    /// <summary>Waits until this process holds nothing more than before. No finalizer runs meanwhile.</summary>
     /// <exception cref="TimeoutException">Something is still held; the message says what.</exception>
     public static async Task NothingSinceAsync(HeldResources before)
     {
         ArgumentNullException.ThrowIfNull(before);
+        using PausedFinalizers paused = new();
         try
         {
             await Wait.UntilAsync(() => Take().Since(before).Count == 0, "the end of what was held");
@@ -39,8 +64,8 @@ public sealed record HeldResources(IReadOnlyList<string> Targets, int Mappings, 
         }
     }
 
-    /// <summary>What has become more.</summary>
-    public IReadOnlyList<string> Since(HeldResources before)
+    /// <summary>What has grown by more than <paramref name="spare"/>.</summary>
+    public IReadOnlyList<string> Since(HeldResources before, int spare = 0)
     {
         ArgumentNullException.ThrowIfNull(before);
         List<string> more = [];
@@ -57,7 +82,7 @@ public sealed record HeldResources(IReadOnlyList<string> Targets, int Mappings, 
 
         void Compare(string what, int then, int now)
         {
-            if (now > then)
+            if (now > then + spare)
             {
                 more.Add(string.Create(CultureInfo.InvariantCulture, $"{then} {what} became {now}"));
             }

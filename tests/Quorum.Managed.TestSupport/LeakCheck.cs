@@ -35,6 +35,12 @@ public sealed class LeakCheck
             .Select(path => Path.GetFileName(path))
             .Where(name => prefixes?.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)) ?? true)
             .ToHashSet(StringComparer.Ordinal);
+        return new LeakCheck(sharedMemory, OpenDescriptors());
+    }
+
+    /// <summary>The descriptors that this process has open now, and what they lead to.</summary>
+    public static IReadOnlyDictionary<int, string> OpenDescriptors()
+    {
         Dictionary<int, string> descriptors = [];
         foreach (string path in Directory.GetFiles("/proc/self/fd"))
         {
@@ -45,7 +51,7 @@ public sealed class LeakCheck
             }
         }
 
-        return new LeakCheck(sharedMemory, descriptors);
+        return descriptors;
     }
 
     /// <summary>

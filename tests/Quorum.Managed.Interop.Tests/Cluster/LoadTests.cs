@@ -91,6 +91,7 @@ public sealed class LoadTests : CorosyncFixture
         CorosyncNode node = cluster.Node(1);
         await CycleAsync(node, 20);
         WaitForNoConnectionFiles(node);
+        using PausedFinalizers paused = new();
         LeakCheck before = LeakCheck.Take(cluster.DaemonPids);
         int daemonBefore = DaemonDescriptors(node);
 
@@ -100,7 +101,7 @@ public sealed class LoadTests : CorosyncFixture
         LeakCheck after = LeakCheck.Take(cluster.DaemonPids);
         Assert.Multiple(() =>
         {
-            // The runtime may load an assembly or make a pipe at any time. The product makes no pipes.
+            // The runtime may load an assembly or make a pipe at any time. These calls make no pipes.
             Assert.That(after.Since(before).Where(line => !IsOfRuntime(line)), Is.Empty);
             Assert.That(File.ReadLines("/proc/self/maps"), Has.None.Contains("/qb-"));
             Assert.That(DaemonDescriptors(node), Is.EqualTo(daemonBefore));

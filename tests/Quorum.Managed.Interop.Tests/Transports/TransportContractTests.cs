@@ -62,22 +62,20 @@ public sealed class TransportContractTests(ClusterIpc ipc, bool path, WaitStrate
     }
 
     [Test]
-    public void Connecting_again_and_again_leaves_nothing()
+    public async Task Connecting_again_and_again_leaves_nothing()
     {
-        Connect().Dispose();
-        LeakCheck before = LeakCheck.Take([Node.Pid]);
-        for (int i = 0; i < 100; i++)
+        IReadOnlySet<string> files = LeakCheck.Take([Node.Pid]).SharedMemory;
+        IReadOnlyList<string> leaked = await HeldResources.LeakedByAsync(() =>
         {
             using QuorumConnection connection = Connect();
             _ = connection.GetQuorate();
-        }
+            return Task.CompletedTask;
+        });
+        Assert.That(leaked, Is.Empty);
 
-        string[] kinds = ["socket:", "qb-"];
-        Wait.Until(
-            () => !LeakCheck.Take([Node.Pid]).Since(before)
-                .Any(line => kinds.Any(kind => line.Contains(kind, StringComparison.Ordinal))),
-            "the end of all sockets and files",
-            Patience);
+        // The daemon removes the files of a closed connection some time after the close.
+        await Wait.UntilAsync(
+            () => LeakCheck.Take([Node.Pid]).SharedMemory.IsSubsetOf(files), "the removal of the files", Patience);
     }
 
     // The answer that is late is longer than the one that the next call has room for.

@@ -8,6 +8,7 @@ internal static partial class NativeLibc
     public const int CloneNewNet = 0x40000000;
     public const short PollIn = 1;
     public const int OpenFiles = 7;
+    public const int UnreadOutput = 0x5411; // SIOCOUTQ
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     public static partial int Kill(int pid, int signal);
@@ -32,6 +33,9 @@ internal static partial class NativeLibc
 
     [LibraryImport("libc", EntryPoint = "prlimit", SetLastError = true)]
     public static partial int Limit(int pid, int resource, ulong[]? set, [Out] ulong[]? before);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    public static partial int Control(SafeHandle descriptor, nuint request, out int result);
 
     [StructLayout(LayoutKind.Sequential)]
     public struct PollDescriptor

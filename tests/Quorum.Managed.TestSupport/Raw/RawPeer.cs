@@ -103,6 +103,12 @@ public sealed class RawPeer : IDisposable
         }
     }
 
+    /// <summary>Whether the client has yet to read something that was sent on the setup socket.</summary>
+    public bool HasUnreadBytes() =>
+        NativeLibc.Control(_socket.SafeHandle, NativeLibc.UnreadOutput, out int bytes) == 0
+            ? bytes > 0
+            : throw new SocketException();
+
     /// <summary>Makes the three rings, and returns the names that the handshake gives for them.</summary>
     public string[] CreateRings(uint maxMessageSize = 65536)
     {

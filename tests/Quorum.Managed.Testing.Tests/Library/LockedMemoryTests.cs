@@ -11,21 +11,15 @@ public sealed class LockedMemoryTests
 {
     [TestCase(IpcConnectionType.SharedMemory)]
     [TestCase(IpcConnectionType.Socket)]
-    public async Task Dispose_with_locked_memory_leaves_nothing_in_client_and_simulator(IpcConnectionType transport)
-    {
-        // The runtime opens some things at first use, and keeps them.
-        await ConnectAndDisposeAsync(transport, static () => { });
-        HeldResources before = HeldResources.Take();
-        await ConnectAndDisposeAsync(transport, LockMappedFiles);
-        await HeldResources.NothingSinceAsync(before);
-    }
+    public async Task Dispose_with_locked_memory_leaves_nothing_in_client_and_simulator(IpcConnectionType transport) =>
+        Assert.That(await HeldResources.LeakedByAsync(() => ConnectLockAndDisposeAsync(transport)), Is.Empty);
 
-    private static async Task ConnectAndDisposeAsync(IpcConnectionType transport, Action whileConnected)
+    private static async Task ConnectLockAndDisposeAsync(IpcConnectionType transport)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Transport = transport });
         using QuorumConnection connection = await QuorumConnection.ConnectAsync(
             new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint), AssumeModelV1 = true });
-        whileConnected();
+        LockMappedFiles();
     }
 
     // One page of each file is enough, and needs no privilege.

@@ -107,6 +107,25 @@ public sealed class DispatchTests : DispatchFixture
     }
 
     [Test]
+    public void Event_that_is_shorter_than_its_header_ends_the_connection([Values(0, 1, 23)] int length)
+    {
+        Peer.SendEvent(RawEvents.NodeList(1, 1).AsSpan(0, length));
+        QuorumConnectionClosedException e =
+            Assert.Throws<QuorumConnectionClosedException>(() => Connection.Dispatch(DispatchFlags.All))!;
+        Assert.That(e.Error, Is.EqualTo(CorosyncError.MessageError));
+    }
+
+    [Test]
+    public void Event_of_a_newer_daemon_is_skipped_and_not_counted(
+        [Values(DispatchFlags.One, DispatchFlags.OneNonBlocking, DispatchFlags.All)] DispatchFlags flags)
+    {
+        Peer.SendEvent(RawEvents.NodeList(9, 1).With(0, 99));
+        SendNodeLists(1);
+        Assert.That(Connection.Dispatch(flags), Is.EqualTo(1));
+        Assert.That(Calls, Is.EqualTo(new[] { "NL 1.1 1" }));
+    }
+
+    [Test]
     public void Events_before_the_daemons_death_are_handled_before_the_death_is_reported()
     {
         SendNodeLists(2);

@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Reflection;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
@@ -27,6 +29,7 @@ public sealed class ModelCheckTests
     [TearDown]
     public void Close()
     {
+        OldDaemonProbe.Forget();
         _quorum.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -161,16 +164,71 @@ public sealed class ModelCheckTests
     }
 
     [Test]
-    public async Task Connect_v1_while_the_daemon_dies_is_transient()
+    public async Task Connect_v1_where_the_answer_of_cmap_is_malformed_is_refused()
     {
         using RawDaemon cmap = new(_directory + "/cmap");
-        Task<RawPeer> served = cmap.ServeAsync(static _ => { });
+        Task<RawPeer> served = cmap.ServeAsync(static peer =>
+        {
+            peer.AcceptSharedMemory().ReadRequest();
+            peer.Respond(new byte[3]);
+        });
         Task<RawPeer> accepted = AcceptQuorum();
-        Task dying = Task.WhenAll(served, accepted).ContinueWith(
-            static peers => Array.ForEach(peers.Result, static peer => peer.Die()), TaskScheduler.Default);
         QuorumConnectException error = CatchConnect(async: false);
-        await dying;
+        await served;
+        Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
+        Assert.That(error.Message, Does.Contain("not understood"));
+        Assert.That((await accepted).RequestRing.WriteIndex, Is.Zero);
+    }
+
+    // Advice about cmap or about the model would send the user the wrong way.
+    [Test]
+    public void Connect_v1_while_the_daemon_dies_is_transient_and_does_not_blame_the_model([Values] bool async)
+    {
+        using RawDaemon cmap = new(_directory + "/cmap");
+        Task<QuorumConnection> connecting = ConnectAsync(QuorumModel.V1, async);
+        RawPeer quorumPeer = _quorum.Accept().AcceptSharedMemory();
+        RawPeer cmapPeer = cmap.Accept();
+        quorumPeer.Die();
+        cmapPeer.Die();
+        QuorumConnectException error = Assert.CatchAsync<QuorumConnectException>(() => Wait.ForAsync(connecting))!;
         Assert.That(error.IsTransient);
+        Assert.That(error.Error, Is.Not.EqualTo(CorosyncError.NotSupported), error.Message);
+    }
+
+    // The daemon was restarted between the two connections, so the answer says nothing about the first daemon.
+    [Test]
+    public async Task Connect_v1_where_another_process_answers_for_cmap_is_transient_and_sends_nothing()
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
+        await using NodeProcess other = NodeProcess.Start(["dotnet", program, "daemon"], [], keepOutput: true);
+        try
+        {
+            string directory = Path.GetDirectoryName(await other.ReadLineAsync(Wait.Bound))!;
+            File.CreateSymbolicLink(_directory + "/cmap", directory + "/cmap");
+            Task<RawPeer> accepted = AcceptQuorum();
+            QuorumConnectException error = CatchConnect(async: false);
+            Assert.That(error.IsTransient);
+            Assert.That(error.Message, Does.Contain("replaced"));
+            Assert.That((await accepted).RequestRing.WriteIndex, Is.Zero);
+        }
+        finally
+        {
+            other.CloseInput();
+            _ = await other.WaitAsync(Wait.Bound);
+        }
+    }
+
+    [Test]
+    public async Task Connect_v1_to_a_2x_with_the_process_id_of_a_newer_daemon_is_refused()
+    {
+        using RawOldDaemon old = new(is2x: true);
+        await using NodeProcess newer = NodeProcess.Start(["cat"], [], keepOutput: true);
+        RememberAsNewerDaemon(newer.Pid, underId: Environment.ProcessId);
+        QuorumConnectionOptions options =
+            new() { Endpoint = QuorumEndpoint.Path(old.Path), ConnectTimeout = Wait.Bound };
+        QuorumConnectException error = Assert.Catch<QuorumConnectException>(() => QuorumConnection.Connect(options))!;
+        Assert.That(old.ModelRequests, Is.Zero);
+        Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
     }
 
     [Test]
@@ -202,6 +260,16 @@ public sealed class ModelCheckTests
         {
             Assert.That(connection.Model, Is.EqualTo(QuorumModel.V1));
         }
+    }
+
+    // Only root can make the kernel use a process id again. So this stores what the probe would remember of one process
+    // under the id of another.
+    private static void RememberAsNewerDaemon(int process, int underId)
+    {
+        const BindingFlags Private = BindingFlags.NonPublic | BindingFlags.Static;
+        ulong started = (ulong)typeof(OldDaemonProbe).GetMethod("StartOf", Private)!.Invoke(null, [process])!;
+        IDictionary known = (IDictionary)typeof(OldDaemonProbe).GetField("Known", Private)!.GetValue(null)!;
+        known[underId] = (started, false);
     }
 
     // cmap_get of the key that 2.x has and newer versions have not: protocol-docs/cmap.md.

@@ -162,7 +162,8 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     public void Connect_that_is_cancelled_throws_and_closes()
     {
         using CancellationTokenSource cancel = new();
-        Task<QuorumConnection> connecting = QuorumConnection.ConnectAsync(Options, cancel.Token).AsTask();
+        QuorumConnectionOptions options = Options with { ConnectTimeout = Timeout.InfiniteTimeSpan };
+        Task<QuorumConnection> connecting = QuorumConnection.ConnectAsync(options, cancel.Token).AsTask();
         using RawPeer peer = Daemon.Accept().AcceptSharedMemory();
         _ = peer.ReadRequest();
         cancel.Cancel();

@@ -88,13 +88,10 @@ public class QuorumConnectionNotificationTests : QuorumConnectionFixture
     public async Task ReadNotificationsAsync_cancelled_while_it_waits_loses_nothing()
     {
         using CancellationTokenSource cancel = new();
-        Task reading = Task.Run(async () =>
-        {
-            await foreach (QuorumNotification _ in _connection.ReadNotificationsAsync(cancel.Token))
-            {
-                Assert.Fail("Nothing was sent.");
-            }
-        });
+        await using IAsyncEnumerator<QuorumNotification> enumerator =
+            _connection.ReadNotificationsAsync(cancel.Token).GetAsyncEnumerator();
+        Task<bool> reading = enumerator.MoveNextAsync().AsTask();
+        Assert.That(reading.IsCompleted, Is.False);
         await cancel.CancelAsync();
         Assert.That(() => Wait.ForAsync(reading), Throws.InstanceOf<OperationCanceledException>());
         _peer.SendEvent(Quorum.With<ulong>(40, 7));

@@ -50,10 +50,10 @@ public class QuorumConnectionOptionsTests
         yield return Case("no endpoint", Good with { Endpoint = null! });
         yield return Case("no time to connect", Good with { ConnectTimeout = TimeSpan.Zero });
         yield return Case("negative time to connect", Good with { ConnectTimeout = TimeSpan.FromSeconds(-2) });
-        yield return Case("a month to connect", Good with { ConnectTimeout = TimeSpan.FromDays(30) });
+        yield return Case("more than a day to connect", Good with { ConnectTimeout = Day + TimeSpan.FromTicks(1) });
         yield return Case("no time for requests", Good with { RequestTimeout = TimeSpan.Zero });
         yield return Case("negative time for requests", Good with { RequestTimeout = TimeSpan.FromSeconds(-2) });
-        yield return Case("a month for requests", Good with { RequestTimeout = TimeSpan.FromDays(30) });
+        yield return Case("more than a day for requests", Good with { RequestTimeout = Day + TimeSpan.FromTicks(1) });
         yield return Case("rings too small", Good with { MaxMessageSize = WireLimits.MinMaxMessageSize - 1 });
         int tooLarge = IpcConnectionOptions.LargestMaxMessageSize + 1;
         yield return Case("rings too large", Good with { MaxMessageSize = tooLarge });

@@ -217,7 +217,7 @@ public sealed class VoteQuorumConnectionTests() : ServiceFixture("votequorum")
     }
 
     [Test]
-    public async Task Disposed_connection_names_itself()
+    public async Task Use_after_Dispose_throws_ObjectDisposedException()
     {
         await UseAsync([], connection =>
         {
