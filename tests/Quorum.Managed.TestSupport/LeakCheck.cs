@@ -42,7 +42,9 @@ public sealed class LeakCheck
     public static IReadOnlyDictionary<int, string> OpenDescriptors()
     {
         Dictionary<int, string> descriptors = [];
-        foreach (string path in Directory.GetFiles("/proc/self/fd"))
+
+        // GetFiles would leave out the descriptors of directories.
+        foreach (string path in Directory.GetFileSystemEntries("/proc/self/fd"))
         {
             // The descriptor that listed the directory is closed by now, and has no target.
             if (TargetOf(path) is { } target)

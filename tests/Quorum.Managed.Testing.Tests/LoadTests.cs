@@ -103,7 +103,7 @@ public sealed class LoadTests(IpcConnectionType transport) : NativeFixture
 
     private static long Memory => GC.GetTotalMemory(forceFullCollection: true);
 
-    private static int Descriptors => Directory.GetFiles("/proc/self/fd").Length;
+    private static int Descriptors => Directory.GetFileSystemEntries("/proc/self/fd").Length;
 
     private static Task<QuorumNotification> WaitForStateAsync(QuorumConnection connection, bool quorate) =>
         Wait.ForAsync(
