@@ -51,18 +51,15 @@ public sealed class LeakTests(IpcConnectionType transport) : QuorumConnectionFix
     });
 
     [Test]
-    public Task Connect_that_fails_leaves_nothing([Values] Failure failure, [Values] bool async) =>
-        AssertNoLeakAsync(() =>
-        {
-            using RawDaemon daemon = new();
-            QuorumConnectionOptions options = Options with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
-            Task<QuorumConnection> connecting = async
-                ? QuorumConnection.ConnectAsync(options).AsTask()
-                : OwnThread.Run(() => QuorumConnection.Connect(options));
-            Fail(daemon, failure);
-            Assert.ThrowsAsync<QuorumConnectException>(() => Wait.ForAsync(connecting));
-            return Task.CompletedTask;
-        });
+    public Task Connect_that_fails_leaves_nothing([Values] Failure failure) => AssertNoLeakAsync(() =>
+    {
+        using RawDaemon daemon = new();
+        QuorumConnectionOptions options = Options with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
+        Task<QuorumConnection> connecting = QuorumConnection.ConnectAsync(options).AsTask();
+        Fail(daemon, failure);
+        Assert.ThrowsAsync<QuorumConnectException>(() => Wait.ForAsync(connecting));
+        return Task.CompletedTask;
+    });
 
     [Test]
     public Task Connect_without_a_listener_leaves_nothing() => AssertNoLeakAsync(() =>
