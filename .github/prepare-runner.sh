@@ -7,9 +7,10 @@ set -euo pipefail
 restriction=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
 [[ ! -e $restriction ]] || echo 0 >$restriction
 
-# Tests run programs of the checkout as other users, so these must get through each folder above it.
-folder=$PWD
-while [[ $folder != / ]]; do
-    chmod o+x "$folder"
-    folder=$(dirname "$folder")
+# Tests run programs of the checkout and of .NET as other users, so these users must get through each folder above them.
+for folder in "$PWD" "${DOTNET_ROOT:?}"; do
+    while [[ $folder != / ]]; do
+        chmod o+x "$folder"
+        folder=$(dirname "$folder")
+    done
 done

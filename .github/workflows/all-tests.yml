@@ -22,7 +22,10 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - run: sudo --preserve-env=GITHUB_ACTIONS .github/prepare-runner.sh
+        env:
+          # An empty folder. In the default folder, global.json would choose the runner's own, older SDK.
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - run: sudo --preserve-env=GITHUB_ACTIONS,DOTNET_ROOT .github/prepare-runner.sh
       # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" QUORUM_CHECKS=1 bash tests/run.sh ${{ matrix.suite }}
       - if: failure() || cancelled()

@@ -20,6 +20,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+        env:
+          # An empty folder. In the default folder, global.json would choose the runner's own, older SDK.
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: sudo apt-get update
       - run: sudo apt-get install -y clang lld rpm libquorum-dev gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - run: deploy/release.sh "${GITHUB_REF_NAME#v}" artifacts/release

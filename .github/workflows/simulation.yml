@@ -15,5 +15,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+        env:
+          # An empty folder. In the default folder, global.json would choose the runner's own, older SDK.
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       # Each run has seeds of its own. The log of a failure has the command that replays it.
       - run: QUORUM_CHECKS=1 tests/simulate.sh "$((GITHUB_RUN_NUMBER % 20000 * 100000))" 30000
