@@ -49,11 +49,14 @@ internal sealed class ExecOutcome(ExecOptions options, Action<string> notify)
 
     public void ReportLeftover(Leftover left)
     {
-        string why = left.Errno == 0
-            ? "it does not react to SIGKILL"
-            : Marshal.GetPInvokeErrorMessage(left.Errno)
-                + ". To signal another user's process, even root needs CAP_KILL. Give exec that capability, or run it "
-                + "as that user";
+        string why = left.Errno switch
+        {
+            0 => "it does not react to SIGKILL",
+            Errno.EPERM => Marshal.GetPInvokeErrorMessage(left.Errno)
+                + ". If that process runs as another user, run exec as that user, or give exec CAP_KILL, which even "
+                + "root needs. Otherwise the likely cause is a seccomp filter or a security module",
+            _ => $"{Marshal.GetPInvokeErrorMessage(left.Errno)}. {Leftover.RefusedByPolicy}",
+        };
         notify($"{left.Count} process(es) of the command could not be ended and still run, " +
             $"such as {left.ExamplePid}: {why}");
     }

@@ -50,6 +50,13 @@ internal sealed unsafe class GuardHandle
         {
             notify("/proc cannot be read: only the command's process group can be stopped");
         }
+
+        // SIGCONT does nothing to the guard. Signal 0 would show nothing, because AppArmor allows it.
+        if (ProcessTree.IsRefusal(Libc.Kill(_pid, SignalNumber.Continue)))
+        {
+            notify("warning: exec may not send signals here, so it cannot ask the command to stop, and may be unable "
+                + "to kill it. " + Leftover.RefusedByPolicy);
+        }
     }
 
     public int Descriptor => IsGone ? -1 : _channel.Descriptor;
@@ -226,6 +233,7 @@ internal sealed unsafe class GuardHandle
         do
         {
             pid = Libc.Waitpid(&status, Libc.NoHang);
+            _hasFirstEnded |= pid == Command;
         }
         while (pid > 0);
 
@@ -241,7 +249,7 @@ internal sealed unsafe class GuardHandle
         }
 
         _tree.SignalAll(SignalNumber.Kill, Command, repeat: true, below: IsGone ? null : _pid);
-        return KillRefusedByGroup() ?? (IsHiddenAndRefused() ? new Leftover(1, Command, Errno.EPERM) : null);
+        return KillRefusedByGroup() ?? KillHidden();
     }
 
     // Whether TakeOver has left only the guard, which needs a processor even to die.
@@ -259,6 +267,7 @@ internal sealed unsafe class GuardHandle
         while ((pid = Libc.Waitpid(&status, Libc.NoHang)) > 0)
         {
             IsGone |= pid == _pid;
+            _hasFirstEnded |= pid == Command;
         }
     }
 
@@ -318,6 +327,13 @@ internal sealed unsafe class GuardHandle
     // Whether the guard has failed to prepare a process in time. That normally takes milliseconds.
     public bool IsSilent(Moment now) => !IsReady && now - _preparedAt > PrepareTime;
 
+    // Returns the process if SIGKILL is refused, or null.
+    private static Leftover? Kill(int process)
+    {
+        int result = Libc.Kill(process, SignalNumber.Kill);
+        return ProcessTree.IsRefusal(result) ? new Leftover(1, process, -result) : null;
+    }
+
     // The guard can hang at any moment, even after it has sent SIGTERM. exec spares it here, because a healthy guard
     // may be waiting for a large process to die. The guard's grace begins later than exec's, by the time of its answer.
     private void KillIfOverdue(Moment now)
@@ -346,16 +362,19 @@ internal sealed unsafe class GuardHandle
         int[] living = _tree.Living.ToArray();
         int[] members = [.. living.Where(process => CommandGroup.Contains(_pid, process))];
         int[] others = members.Length > 0 && CommandGroup.KillFor(_pid) ? [.. living.Except(members)] : living;
-        int[] refused = [.. others.Where(static process => Libc.Kill(process, SignalNumber.Kill) == -Errno.EPERM)];
-        return refused.Length > 0 ? new Leftover(refused.Length, refused[0], Errno.EPERM) : null;
+        Leftover[] refused = [.. others.Select(Kill).OfType<Leftover>()];
+        return refused.Length > 0 ? refused[0] with { Count = refused.Length } : null;
     }
 
     // With hidepid, /proc does not show another user's processes. Only the first one is known then.
-    private bool IsHiddenAndRefused() => Command > 1
+    // Returns that process if exec may not kill it, or null.
+    private Leftover? KillHidden() => Command > 1
         && !_hasFirstEnded
         && !File.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{Command}/stat"))
-        && Libc.Kill(Command, SignalNumber.None) == -Errno.EPERM
-        && !CommandGroup.KillFor(_pid);
+        && Kill(Command) is { } refused
+        && !CommandGroup.KillFor(_pid)
+            ? refused
+            : null;
 
     // Once for each run of the command, although exec and the guard may both send SIGKILL, and many times.
     private void ReportKill(string line)

@@ -141,10 +141,12 @@ internal static unsafe partial class ForkAndExec
             _ = Write(plan->ParentSocket, &error, sizeof(int));
         }
 
-        // Calling exit would run the exit handlers of the parent's libraries.
+        // Calling exit would run the exit handlers of the parent's libraries. Bind cannot call _exit, so the child uses
+        // it only if the signal is refused.
         while (true)
         {
             _ = Kill(Getpid(), KillSignal);
+            Exit(128 + KillSignal);
         }
     }
 
@@ -165,6 +167,10 @@ internal static unsafe partial class ForkAndExec
     [LibraryImport("libc", EntryPoint = "kill")]
     [SuppressGCTransition]
     private static partial int Kill(int process, int signal);
+
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    [SuppressGCTransition]
+    private static partial void Exit(int code);
 
     [LibraryImport("libc", EntryPoint = "setpgid")]
     [SuppressGCTransition]

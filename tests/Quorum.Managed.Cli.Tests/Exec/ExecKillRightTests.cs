@@ -1,8 +1,10 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
 
-// exec is root without CAP_KILL, as in a hardened container, and its command becomes another user.
+// exec may not signal its command. Either exec is root without CAP_KILL, as in a hardened container, and its command
+// becomes another user, or a filter refuses the signals, as AppArmor can.
 public sealed class ExecKillRightTests : ExecFixture
 {
     private const string AsOtherUser = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
@@ -42,6 +44,61 @@ public sealed class ExecKillRightTests : ExecFixture
         Assert.That(end.Error, Does.Not.Contain("exec waits").And.Not.Contain("exec ends. These"));
         Assert.That(end.Error.Split('\n'), Has.One.Match(Warning));
         await NothingLivesAsync();
+    }
+
+    [Test]
+    public async Task Sigkill_that_is_refused_with_any_error_ends_the_container_when_the_lease_ends(
+        [Values("--leader", "--strict")] string option, [Values(Errno.EPERM, Errno.EACCES, Errno.ENOSYS)] int error)
+    {
+        await using NodeProcess exec = InContainer([.. RefusingSignals(error), .. Alone(option, "exec " + Sleeps)]);
+        await StartedAsync(exec);
+        LoseQuorum();
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(125), end.Error);
+        Assert.That(end.Error, Does.Not.Contain("exec waits").And.Not.Contain("exec ends. These"));
+        await NothingLivesAsync();
+    }
+
+    // hidepid shows all processes to the group that gid names, and to a process with CAP_SYS_PTRACE.
+    [Test]
+    public async Task Refused_sigkill_ends_the_container_even_if_proc_hides_the_command([Values] bool hasCapability)
+    {
+        string[] hiding =
+        [
+            "sh", "-c", "mount -o remount,hidepid=2,gid=64022 /proc && exec \"$@\"", "sh",
+            "setpriv", "--bounding-set=-sys_ptrace",
+        ];
+        string[] refusing = hasCapability ? RefusingSignals(Errno.EACCES) : WithoutKill;
+        await using NodeProcess exec = InContainer(
+            [.. hiding, .. refusing, .. Alone("--leader", "exec " + AsOtherUser + Sleeps)]);
+        await StartedAsync(exec);
+        LoseQuorum();
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(125), end.Error);
+        Assert.That(end.Error, Does.Not.Contain("exec waits").And.Not.Contain("exec ends. These"));
+    }
+
+    [TestCase(Errno.EACCES, "Permission denied.*AppArmor.*no-new-privileges")]
+    [TestCase(Errno.EPERM, "not permitted.*seccomp filter")]
+    public async Task Refused_signals_are_reported_with_their_cause_at_the_start_and_at_the_end(int error, string cause)
+    {
+        await using NodeProcess exec = InContainer(
+            [.. RefusingSignals(error), .. Words(["--grace", "100ms"], "sh", "-c", "exec " + Sleeps)]);
+        await StartedAsync(exec);
+        await SaysAsync(exec, "warning: exec may not send signals");
+        LoseQuorum();
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(125), end.Error);
+        Assert.That(end.Error, Does.Match("could not be ended.*" + cause));
+    }
+
+    [Test]
+    public async Task Missing_command_ends_exec_even_if_signals_are_refused()
+    {
+        await using NodeProcess exec = InContainer([.. RefusingSignals(Errno.EACCES), .. Words([], "/no/program")]);
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(127), end.Error);
+        Assert.That(end.Error, Does.Contain("/no/program: not found"));
     }
 
     [Test]
@@ -120,6 +177,16 @@ public sealed class ExecKillRightTests : ExecFixture
         "sh",
         "-c",
         script);
+
+    private string[] RefusingSignals(int error)
+    {
+        string filter = Path.Combine(Folder, "refuse_signals");
+        Requirement.Check(
+            NativeProgram.Compile(["gcc"], "refuse_signals.c", filter, out string? whyNot) is null ? whyNot : null,
+            Assert.Ignore,
+            Assert.Fail);
+        return [filter, $"{error}"];
+    }
 
     private NodeProcess InContainer(string[] words) => InShell(Container, words);
 }

@@ -63,6 +63,10 @@ internal sealed unsafe class ProcessTree
     // The descendants that still lived at the end of the last SignalAll.
     public ReadOnlySpan<int> Living => new(_before, _seen);
 
+    // Whether this result of kill(2) leaves a process that has not got the signal. Only "no such process" means that
+    // the process is gone. Security modules and seccomp filters refuse with various errors.
+    public static bool IsRefusal(int result) => result is < 0 and not -NoSuchProcess;
+
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
     // what a command starts for its clean-up. Without /proc, the group is signalled.
     // below: signals only the descendants of this child.
@@ -72,8 +76,7 @@ internal sealed unsafe class ProcessTree
         _refused = _error = _found = _example = _seen = 0;
         if (!CanRead)
         {
-            int result = group > 1 ? Libc.Kill(-group, signal) : 0;
-            _found = result == 0 ? 1 : 0;
+            Count(group, group > 1 ? Libc.Kill(-group, signal) : 0);
             return;
         }
 
@@ -92,7 +95,7 @@ internal sealed unsafe class ProcessTree
                 if (Find(_before, _seen, _pids[i]) < 0)
                 {
                     added++;
-                    Signal(_pids[i], signal);
+                    Count(_pids[i], Libc.Kill(_pids[i], signal));
                 }
 
                 // Entries that are still to be read lie behind this one.
@@ -124,9 +127,9 @@ internal sealed unsafe class ProcessTree
         return place < 0 ? -1 : place;
     }
 
-    private void Signal(int pid, SignalNumber signal)
+    // Takes note of the result of kill(2) for one process.
+    private void Count(int pid, int result)
     {
-        int result = Libc.Kill(pid, signal);
         if (result == -NoSuchProcess)
         {
             return;
