@@ -2,6 +2,7 @@
 FROM docker.io/library/debian:stable-slim
 COPY quorum service.sh /
 # 15s fits three nodes at corosync's default timing. With Pacemaker, write "--leader-source=pacemaker" in its place.
-# No --restart: the container must end with the lead, so that a job of "docker exec" ends too. Its unit starts it again.
+# Do not add --restart. The container must end when this node loses leadership, so that processes which "docker exec"
+# has started end too. The systemd unit then starts the container again.
 ENTRYPOINT ["/quorum","exec","--leader=billing","--lease-duration=15s","--stop-grace=80s","--lost-exit-code=75","--"]
 CMD ["/service.sh"]

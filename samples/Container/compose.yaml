@@ -1,13 +1,6 @@
-# Runs a container with Docker. It runs on every node, so its image must use the library or quorum exec.
+# Runs a container with Docker. The container runs on every node, so its image must use Quorum.Managed or quorum exec to
+# decide which node works.
 # Start it only through billing.service, and add no "restart:". Docker itself would not stop it before corosync.
-services:
-  billing:
-    # Without it, quorum exec cannot stop a program that has changed its user. It outranks "cap_drop: [ALL]".
-    cap_add: [KILL]
-    # SELinux would keep the container from corosync. With this line, SELinux does not confine the container.
-    security_opt: [label=disable]
-# Compose 2.26 and later merge the file's two parts. So your own cap_add or security_opt below adds to the lists above.
----
 services:
   billing:
     image: localhost/billing
@@ -18,9 +11,20 @@ services:
       # How long a .NET host waits for its work in a planned stop. quorum exec has --stop-grace for that.
       # A host without .NET's defaults, such as new HostBuilder(), ignores this variable: set its ShutdownTimeout.
       DOTNET_SHUTDOWNTIMEOUTSECONDS: 80
-    # Longer than both. By default, Docker kills the container after 10 s.
+    # When Docker kills the container in a planned stop. It must be longer than the time above and than --stop-grace.
+    # The default is 10 s.
     stop_grace_period: 85s
+    # Without KILL, quorum exec cannot stop a program that has changed its user. Keep it even with "cap_drop: [ALL]",
+    # and add your own capabilities to this list.
+    cap_add: [KILL]
+    # SELinux would block the container's access to corosync. With label=disable, SELinux does not confine the
+    # container. Add your own options to this list.
+    security_opt: [label=disable]
     network_mode: host
     volumes:
       # Never add :z or :Z. They relabel the host's /dev/shm, which breaks other services of the node.
       - /dev/shm:/dev/shm
+      # Never put a volume on a disk that only one node may mount, such as ext4 or XFS on a SAN or on DRBD. Data would
+      # be lost, even if Pacemaker moves the disk, because this container runs on every node.
+      # For such a disk, do not use these files: make the container an ordinary resource in the disk's Pacemaker group.
+      # If a volume is on any other mount, such as NFS, write its mount point into billing.service.

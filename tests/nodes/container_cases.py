@@ -14,11 +14,7 @@ KINDS = ("exec", "dotnet")
 FILES = {"docker": "compose.yaml", "podman": "billing.container"}
 # The containers have no other mount than /dev/shm, so the nodes mount their shared folder below it.
 SHARED = "/dev/shm/shared"
-# What people paste in to harden an image that changes its user.
-HARDENING = {
-    "docker": "    cap_drop: [ALL]\n    cap_add: [SETUID, SETGID]\n    security_opt: [no-new-privileges]\n",
-    "podman": "DropCapability=ALL\nAddCapability=SETUID SETGID\nNoNewPrivileges=true\n",
-}
+MOUNT_CHECK = "ExecStartPre=mountpoint -q /srv/billing\n"
 
 
 def for_each(*choices):
@@ -30,9 +26,13 @@ def for_each(*choices):
 
 class Container(Program):
     # The default is longer than the engines wait by themselves.
-    def __init__(self, cluster, engine, stop_time=11):
+    def __init__(self, cluster, engine, stop_time=11, has_data=False):
         self.engine = engine
         self.files = shutil.copytree(REPOSITORY / "samples/Container", cluster.shared / "files")
+        if has_data:
+            self.append(docker="      - /srv/billing/our data:/data\n", podman="Volume=/srv/billing/our data:/data\n")
+        else:
+            self.replace("billing.service", MOUNT_CHECK, "")
         super().__init__(cluster, "billing", stop_time)
 
     def install(self, name, stop_time, ready):
@@ -50,6 +50,18 @@ class Container(Program):
         """Appends the lines that are given for this engine to its file."""
         with (self.files / FILES[self.engine]).open("a") as file:
             file.write(lines[self.engine])
+
+    def replace(self, name, old, new):
+        text = (self.files / name).read_text()
+        assert text.count(old) == 1, (name, old)
+        (self.files / name).write_text(text.replace(old, new))
+
+    def harden(self):
+        """Adds what people write to harden an image that changes its user. These nodes have no AppArmor."""
+        self.replace("compose.yaml", "[KILL]", "[KILL, SETUID, SETGID]")
+        self.replace("compose.yaml", "[label=disable]", "[label=disable, no-new-privileges]")
+        self.append(docker="    cap_drop: [ALL]\n",
+                    podman="DropCapability=ALL\nAddCapability=SETUID SETGID\nNoNewPrivileges=true\n")
 
     def change_user_at_the_start(self):
         """As the images of databases do with gosu."""
@@ -137,10 +149,13 @@ def test_container_of_pacemakers_leader_finishes_in_each_step(cluster, engine, k
     if engine == "docker":
         hand_over_when_docker_restarts(container)
     container.set_stop_time(3)
-    for step in ("pcs resource move billing", "pcs cluster stop; pcs cluster start", "dpkg -i /srv/pacemaker_*.deb"):
+    for step in ("pcs resource move billing", "dpkg -i /srv/pacemaker_*.deb"):
         with container.handover(step) as node:
             node.run(step)
     container.expect_no_failure()
+    # Here corosync can stop while the container starts again, which leaves the unit "failed" until its next start.
+    with container.handover("pcs cluster stop") as node:
+        node.run("pcs cluster stop; pcs cluster start")
     # The program must be dead before the resource's stop fails, which would have the node fenced.
     container.set_stop_time("infinity")
     with container.handover("standby", finishes=False) as node:
@@ -153,7 +168,7 @@ def test_container_of_an_unchanged_image_runs_hardened_below_the_exec_of_the_nod
     container = Container(cluster, engine).change_user_at_the_start().make_image_without_exec()
     container.append(docker=f"{manual.block(PAGE, 'entrypoint:')}    {manual.span(PAGE, 'stop_signal')}\n",
                      podman=f"{manual.block(PAGE, '--entrypoint')}{manual.span(PAGE, '--stop-signal')}\n")
-    container.append(**HARDENING)
+    container.harden()
     node = container.enable().leader()
     assert node.run("ps -o uid= -C service.sh") == "999"
     assert "warning" not in node.journal("billing"), node.journal("billing")
@@ -213,32 +228,52 @@ def test_container_that_waits_stops_cleanly_with_the_signals_of_postgresql_and_n
 
 
 @for_each(ENGINES)
-def test_container_starts_only_when_its_data_is_mounted(cluster, engine):
+def test_container_reports_a_failure_and_outlives_lost_leadership_with_restart_on_failure(cluster, engine):
     [node] = cluster.boot(1)
-    container = Container(cluster, engine, stop_time=0).make_image("exec")
-    # No target waits for a mount with nofail. This one waits for its server, which answers with the code in a pipe.
-    node.write("/etc/systemd/system/server.service",
-               "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c 'exit $$(cat /root/answer)'\n")
-    node.run("""mkfifo /root/answer; mkdir -p {/root/far,/srv/far}/'our data'; touch '/root/far/our data/rows'
-        echo /root/far /srv/far none bind,_netdev,nofail,noauto,x-systemd.requires=server.service >>/etc/fstab
-        systemctl daemon-reload""")
-    container.append(docker="      - /srv/far/our data:/data\n", podman="Volume=/srv/far/our data:/data\n")
+    container = Container(cluster, engine, stop_time=0)
+    for unit in ("billing.service", "billing.container"):
+        container.replace(unit, "Restart=always", "Restart=on-failure")
+    container.replace("service.sh", "exit 0' USR1", "exit 1' USR1")
+    container.replace("service.sh", "exit 0' TERM", "exit 75' TERM")
+    container.make_image("exec").enable()
+    with container.restart(node):
+        node.run("systemctl kill --signal STOP corosync")
+        until(lambda: "finished" in container.history(node), "the lease ends")
+        node.run("systemctl kill --signal CONT corosync")
+    container.expect_no_failure()
 
-    def until_it_waits():
-        until(lambda: container.events() or node.show("server", "ActiveState") == "activating", "the unit waits")
-        assert not container.events(), "the program runs without its data"
+    node.run("pkill -USR1 -x service.sh")
+    container.until_started(node, 3)
+    assert "Failed with result 'exit-code'" in node.journal("billing")
 
-    container.start("--no-block")
-    until_it_waits()
-    node.run("echo 1 >/root/answer")
-    node.until("journalctl -u billing | grep -e 'Dependency failed' -e 'could not be mounted'")
-    node.run("systemctl start --no-block billing")
-    until_it_waits()
+    # This stop ends with the exit code of lost leadership, and the unit must still stay stopped.
     node.run("systemctl stop billing")
     assert node.state("billing") == "inactive", node.journal("billing")
-    node.run("echo 0 >/root/answer; systemctl start billing")
+
+
+@for_each(ENGINES)
+def test_container_with_the_recipe_for_data_waits_for_its_mount_and_mounts_nothing(cluster, engine):
+    [node] = cluster.boot(1)
+    container = Container(cluster, engine, stop_time=0, has_data=True).make_image("exec")
+    container.replace("billing.container", f"#{MOUNT_CHECK}", MOUNT_CHECK)
+    node.run("mkdir -p {/root/far,/srv/billing}/'our data'; touch '/root/far/our data/rows'")
+    # Podman's unit would mount what /etc/fstab lists.
+    if engine == "docker":
+        node.run("echo /root/far /srv/billing none bind,noauto >>/etc/fstab; systemctl daemon-reload")
+    container.start("--no-block")
+    container.expect_waiting_for_mount(node, "/srv/billing")
+    node.run("mount --bind /root/far /srv/billing")
     container.until_started(node)
     node.run(f"{engine} exec billing sh -c 'test -e /data/rows'")
+
+
+def test_container_of_podman_mounts_its_data_by_itself_as_its_file_warns(cluster):
+    [node] = cluster.boot(1)
+    container = Container(cluster, "podman", stop_time=0, has_data=True).make_image("exec")
+    node.run("""mkdir -p {/root/far,/srv/billing}/'our data'; touch '/root/far/our data/rows'
+        echo /root/far /srv/billing none bind,noauto >>/etc/fstab""")
+    container.enable()
+    node.run("podman exec billing sh -c 'test -e /data/rows'")
 
 
 def test_container_of_docker_leaves_other_services_alone_and_survives_an_interrupted_update(cluster):

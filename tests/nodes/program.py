@@ -61,6 +61,12 @@ class Program:
     def expect_running(self, node, step):
         assert node.state(self.unit) == "active", f"{self.unit} stays stopped after {step}"
 
+    def expect_waiting_for_mount(self, node, folder):
+        """The unit must keep trying, although systemd's default is to give up after five starts."""
+        until(lambda: self.events() or int(node.show(self.unit, "NRestarts")) > 5, f"{self.unit} keeps trying")
+        assert not node.succeeds(f"mountpoint {folder}"), f"{folder} was mounted"
+        assert not self.events(), f"{self.unit} runs its program without its data"
+
     @contextmanager
     def handover(self, step, finishes=True):
         """Gives the leader's node to a step, which must stop the program once. Only then may the next one start."""

@@ -1,4 +1,5 @@
 """The other units, and the recipes of the manual that need systemd."""
+import re
 import shutil
 
 import manual
@@ -122,33 +123,33 @@ def test_node_boots_without_quorum_and_its_units_wait(cluster):
     assert node.state("corosync") == "inactive", "our units must not start a corosync that somebody has stopped"
 
 
-def test_units_with_the_recipe_for_data_wait_for_its_mount_and_do_not_hold_up_corosync(cluster):
+def test_units_with_the_recipe_for_data_wait_for_its_mount_and_mount_nothing(cluster):
     [node] = cluster.boot(1)
-    # The mount waits for its server, which answers with the code in a pipe.
-    node.write("/etc/systemd/system/server.service",
-               "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c 'exit $$(cat /root/answer)'\n")
-    node.run("""mkfifo /root/answer; mkdir /root/far /srv/billing; touch /root/far/rows
-        echo /root/far /srv/billing none bind,_netdev,nofail,noauto,x-systemd.requires=server.service >>/etc/fstab""")
-    reads = "test -e /srv/billing/rows || say empty; systemd-notify --ready"
-    programs = [Program(cluster, f"quorum-{kind}@{kind}", 0, reads) for kind in ("leader", "exec", "notify")]
-    for program in programs:
-        node.edit(program.unit, manual.block("docs/exec.md", "RequiresMountsFor="))
-        node.run(f"systemctl enable {program.unit}")
-    # Not node.reboot(), which waits for all units. The reboot can end the command that asks for it.
-    node.succeeds("touch /run/former-boot; systemctl reboot")
-    node.until("test ! -e /run/former-boot; systemctl is-active corosync")
-
-    def started():
-        return [program.unit for program in programs if program.events()]
-
-    until(lambda: started() or node.show("server", "ActiveState") == "activating", "the units wait")
+    node.run("""mkdir /root/far /srv/billing; touch /root/far/rows
+        echo /root/far /srv/billing none bind,_netdev,nofail,noauto >>/etc/fstab""")
+    # Each program looks for its data when it starts, and again at the end of a slow stop.
+    reads = "test -e /srv/billing/rows || say empty"
+    units = ("quorum-leader@leader", "quorum-exec@exec", "quorum-notify@notify", "billing")
+    programs = [Program(cluster, unit, f"3; {reads}", f"{reads}; systemd-notify --ready") for unit in units]
+    for unit in units[:-1]:
+        node.edit(unit, manual.block("docs/exec.md", "mountpoint"))
+    sample = (REPOSITORY / "samples/Leader/billing.service").read_text()
+    node.write("/etc/systemd/system/billing.service", re.sub(r"^#(?=\w+=)", "", sample, flags=re.MULTILINE))
+    node.run("useradd --system billing; chmod 666 /shared/billing.log")
+    node.run("install -D /usr/local/bin/billing /opt/billing/Leader")
+    node.run(f"systemctl enable {' '.join(units)}")
+    node.reboot()
     node.run("systemctl restart corosync; quorum wait --timeout 3m")
-    assert not started()
-    node.run("echo 0 >/root/answer")
+    for program in programs:
+        program.expect_waiting_for_mount(node, "/srv/billing")
+
+    node.run("mount /srv/billing")
     for program in programs:
         program.until_started(node)
         assert node.state(program.unit) == "active"
-        assert program.history(node) == ["started"]
+    node.reboot()
+    for program in programs:
+        assert program.history(node) == ["started", "stopping", "finished"], (program.unit, program.events())
 
 
 def test_cron_job_runs_on_the_leader_alone(cluster):

@@ -48,6 +48,15 @@ public sealed partial class ContainerSampleTests
         Assert.That(text, Does.Contain(":z"));
     }
 
+    [TestCase(Quadlet)]
+    [TestCase(Compose)]
+    public void File_warns_beside_its_volumes_of_a_disk_that_only_one_node_may_mount(string file) =>
+        Assert.That(Read(file).Split("/dev/shm:/dev/shm")[1], Does.Contain("a disk that only one node may mount"));
+
+    // Compose 1 and podman-compose refuse a second document, and "docker stack" silently drops it.
+    [Test]
+    public void Compose_file_is_one_document() => Assert.That(Read(Compose), Does.Not.Contain("\n---"));
+
     [TestCase(Quadlet, "\nAddCapability=KILL\n")]
     [TestCase(Compose, "\n    cap_add: [KILL]\n")]
     public void Container_keeps_the_right_to_kill(string file, string line) =>
