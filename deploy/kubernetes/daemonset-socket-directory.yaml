@@ -17,7 +17,7 @@ spec:
     spec:
       # The nodes that run corosync: kubectl label node NAME corosync=true
       nodeSelector: {corosync: "true"}
-      # Whatever else may not run there: corosync's nodes are often the control plane's, which are tainted.
+      # Tolerate every taint, because corosync often runs on the nodes of the control plane, which are tainted.
       tolerations: [{operator: Exists}]
       containers:
         - name: quorum
@@ -40,7 +40,7 @@ spec:
             exec: {command: [/quorum, check, --timeout, 2s]}
             periodSeconds: 5
             timeoutSeconds: 3
-            # One "no" is enough: it is corosync's own word.
+            # One failed check is enough, because a loss of quorum must show at once.
             failureThreshold: 1
           resources:
             requests: {cpu: 5m, memory: 16Mi}

@@ -1,6 +1,6 @@
 # With the host's network, beside an application. Use it for a pod that uses the host's network anyway. While the node
-# has no quorum, the probe fails and the pod loses its traffic. Work that must stop then needs more: quorum exec as the
-# application's first process (samples/Container). The rest is as in daemonset-host-network.yaml.
+# has no quorum, the probe fails and the pod loses its traffic. The application keeps running. To stop it too, make
+# quorum exec its first process, as samples/Container does. The rest is as in daemonset-host-network.yaml.
 # A node that is also cut off from the API server cannot report the failure, so its pod stays ready until Kubernetes
 # misses the node.
 # Put this spec into the template of your Deployment: kubectl drain refuses a bare Pod. If the application has a port,
