@@ -109,6 +109,26 @@ public sealed class RefusedReloadTests : CorosyncFixture
     }
 
     [Test]
+    public async Task Running_monitor_keeps_its_lease_if_only_its_node_refuses_a_new_node()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(Three with { Votes = [2, 2, 1] });
+        CorosyncNode node = cluster.Node(1);
+        await using QuorumMonitor running = Start(node, QuorumAssurance.Leased);
+        await SeeAsync(running, static now => now.IsQuorate);
+        await node.SucceedAsync("sed", "-Ei", ChangeAddress, FilesOf(cluster)[0]);
+        await node.SucceedAsync(["sed", "-Ei", AddNode4, .. FilesOf(cluster)]);
+        await cluster.Node(2).SucceedAsync("corosync-cfgtool", "-R");
+        await ShowsAsync(node, "config.reload_status", "= 7");
+        await ShowsAsync(node, "runtime.votequorum.ev_barrier", "= 6");
+
+        // A new ring makes it read the votes. Nodes 1 and 2 have four of the six.
+        await cluster.StopAsync(3);
+        QuorumSnapshot after = await SeeAsync(running, static now => now.Members.Count == 2
+            && (now.IsQuorate || now.UnknownReason == QuorumUnknownReason.LeaseUnavailable));
+        Assert.That(after.IsQuorate, after.Error?.Message);
+    }
+
+    [Test]
     public async Task Reader_that_has_missed_an_accepted_reload_does_not_keep_the_older_votes(
         [Values] bool deletesIt)
     {
@@ -208,6 +228,16 @@ public sealed class RefusedReloadTests : CorosyncFixture
 
     private static Task SaysAsync(NodeProcess process, string text) =>
         Wait.UntilAsync(() => process.Error.Contains(text, StringComparison.Ordinal), $"the words '{text}'");
+
+    private static async Task ShowsAsync(CorosyncNode node, string key, string text)
+    {
+        using CancellationTokenSource limit = new(Patience);
+        while (!(await node.RunAsync("corosync-cmapctl", key)).Output.Contains(text, StringComparison.Ordinal))
+        {
+            limit.Token.ThrowIfCancellationRequested();
+            await Wait.BeforeAskingAgainAsync();
+        }
+    }
 
     private static string[] FilesOf(CorosyncCluster cluster) =>
         [.. cluster.Nodes.Select(node => $"{cluster.StateDirectory}/node{node.Id}/etc/corosync.conf")];
