@@ -100,6 +100,7 @@ internal sealed class ConnectionArguments
         OptionNames.LeaseMargin = "--lease-margin";
         OptionNames.LeaseDuration = "--lease-duration";
         OptionNames.UseModelV0 = "use --model v0";
+        OptionNames.UseFallback = OptionNames.UseModelV0;
         OptionNames.UseConfiguration = "leave out --stats";
         OptionNames.AllowUnsafeListing = "use --allow-unsafe-listing";
         OptionNames.UseLive = useLive;

@@ -35,9 +35,9 @@ public sealed class FakeCrmMon
             ["Answered"] = ($"echo '{Answer()}'", null),
             ["NotInstalled"] = ("", "crm_mon is not installed"),
             ["NotRunning"] = (Status(102), "Pacemaker does not run on this node"),
-            ["Refused"] = (Status(4), "root and the group haclient may ask"),
+            ["Refused"] = (Status(4), "Pacemaker refuses this process"),
             ["TooOld"] = (TooOld, "Pacemaker 2.0.3 and later can"),
-            ["Silent"] = ("exit 1", "Pacemaker does not answer on this node"),
+            ["Silent"] = ("echo out of luck >&2; exit 1", "crm_mon failed (out of luck)"),
             ["OtherCluster"] = ($"echo '{Answer()}' | sed 's/name=\"node/name=\"host/'", "nodes are not those that"),
         };
 

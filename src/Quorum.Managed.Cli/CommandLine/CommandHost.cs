@@ -89,11 +89,8 @@ internal sealed record CommandHost(TextWriter Out, TextWriter Error)
     public static bool IsBrokenPipe(Exception e) => e is IOException { HResult: Errno.EPIPE };
 
     // An error is one line, so that logs and scripts can handle it as one record.
-    public static string OneLine(string text)
-    {
-        string line = string.Concat(text.ReplaceLineEndings(" ").Select(static c => char.IsControl(c) ? '?' : c));
-        return FittedText.Truncate(line.Trim(), LongestLine);
-    }
+    public static string OneLine(string text) =>
+        FittedText.Truncate(PlainText.Printable(text.ReplaceLineEndings(" ")).Trim(), LongestLine);
 
     private int ReportLostOutput(IOException? lost, int exitCode, bool isAnswer)
     {

@@ -10,19 +10,19 @@ internal static class LeaderText
     {
         if (leader is null)
         {
-            return $"{TextTable.Printable(election)}: nobody leads";
+            return $"{PlainText.Printable(election)}: nobody leads";
         }
 
         DateTimeOffset since = leader.Since.ToLocalTime();
         string time = since.ToString(
             since.Date == DateTimeOffset.Now.Date ? "HH:mm" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
         string source = leader.Source == LeaderSource.Pacemaker ? "chosen by Pacemaker" : "elected";
-        string value = leader.Value is { } published ? ", " + TextTable.Printable(published) : "";
+        string value = leader.Value is { } published ? ", " + PlainText.Printable(published) : "";
         return $"{election}: {NameOf(leader)}, {(leader.Since == default ? "" : $"since {time}, ")}{source}{value}";
     }
 
     public static string NameOf(LeaderInfo leader) =>
-        TextTable.Printable(leader.NodeName ?? $"node {leader.NodeId}");
+        PlainText.Printable(leader.NodeName ?? $"node {leader.NodeId}");
 
     public static string JsonOf(string election, LeaderInfo? leader) => JsonFields.Line(json =>
     {

@@ -13,8 +13,8 @@ internal static class PacemakerLeaders
 
     private const string Query = "//primitive[@provider='quorum'] | //crm_config//nvpair[starts-with(@name,'leader-')]";
 
-    // Each election that has a resource, with null where nobody leads. Null if Pacemaker does not say.
-    public static async Task<Dictionary<string, LeaderInfo?>?> ReadAsync(
+    // Each election that has a resource, with null where nobody leads. Without that answer, WhyNot ends a sentence.
+    public static async Task<(Dictionary<string, LeaderInfo?>? Chosen, string? WhyNot)> ReadAsync(
         PacemakerView pacemaker, ClusterView view, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // Pacemaker 2.1 dropped one of the two colons.
@@ -23,10 +23,15 @@ internal static class PacemakerLeaders
         Dictionary<string, string> names = new(StringComparer.Ordinal);
         Dictionary<string, string> stored = new(StringComparer.Ordinal);
         (string Id, int Depth)? primitive = null;
-        if (pacemaker.IsStarting || !pacemaker.ListsServices || (resources.Length > 0
-            && !await CrmMon.QueryAsync(["--xpath", Query], Read, timeout, cancellationToken)))
+        string? whyNot = pacemaker.IsStarting ? "Pacemaker is starting"
+            : !pacemaker.ListsServices ? "Pacemaker did not list its resources"
+            : resources.Length == 0 ? null
+            : view.Nodes.Any(static node => node.State == ClusterNodeState.Unknown)
+                ? "corosync did not report its members"
+            : (await CrmMon.QueryAsync(["--xpath", Query], Read, timeout, cancellationToken))?.Note;
+        if (whyNot is not null)
         {
-            return null;
+            return (null, whyNot);
         }
 
         Dictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
@@ -41,7 +46,7 @@ internal static class PacemakerLeaders
                 ?? LeaderOf(name, resource, stored.GetValueOrDefault(Since + name), pacemaker, view);
         }
 
-        return leaders;
+        return (leaders, null);
 
         void Read(XmlReader element)
         {

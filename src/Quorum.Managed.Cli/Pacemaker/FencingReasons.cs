@@ -28,7 +28,7 @@ internal static class FencingReasons
             return node;
         }
 
-        using CrmSimulate scheduler = new(timeout, cancellationToken);
+        await using CrmSimulate scheduler = new(timeout, cancellationToken);
         try
         {
             foreach (FileInfo input in InputsBefore(end, Inputs))

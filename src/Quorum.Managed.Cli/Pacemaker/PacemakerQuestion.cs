@@ -66,12 +66,6 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
         _end.Dispose();
     }
 
-    // The number of Pacemaker's group, or null. The static binary cannot ask the C library for it.
-    private static string? Haclient() => File.Exists("/etc/group")
-        ? File.ReadLines("/etc/group").Select(static line => line.Split(':'))
-            .FirstOrDefault(static fields => fields is ["haclient", _, _, _])?[2]
-        : null;
-
     // An installed crm_mon proves nothing: the package may be unused, and the asked daemon may be a simulator. So this
     // asks corosync whether Pacemaker runs on any member, or has run on this node since corosync started. If that
     // stays open, an installed Pacemaker counts as used.
@@ -84,7 +78,7 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
         };
         try
         {
-            string? group = Haclient();
+            string? group = OwnRights.Haclient();
             await using CmapConnection map = await CmapConnection.ConnectAsync(options, cancellationToken: _end.Token);
             if (isInstalled && (group is null
                 ? await map.ListKeysAsync(AllowedGroups, _end.Token).AnyAsync(_end.Token)
@@ -97,8 +91,7 @@ internal sealed class PacemakerQuestion : IAsyncDisposable
                 await CpgConnection.ConnectAsync(ServiceOptions.Of<CpgConnectionOptions>(options), _end.Token);
             return await PacemakerPresence.RunsAsync(groups, _end.Token);
         }
-        catch (Exception e) when (e is QuorumException or OperationCanceledException or ObjectDisposedException
-            or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is QuorumException or OperationCanceledException or ObjectDisposedException)
         {
             return isInstalled;
         }

@@ -67,8 +67,10 @@ internal static class PacemakerText
                 ? $"{remedy} Pacemaker then fences {(unclean.Length == 1 ? "it" : "them")} and starts the services. If "
                     + $"the fencing fails, make sure again that {(unclean.Length == 1 ? "it is" : "they are")} off. "
                     + "The services start after "
-                    + string.Join(" and ", unclean.Select(static name => $"'stonith_admin --confirm {name}'")) + "."
+                    + string.Join(" and ", unclean.Select(Confirm)) + "."
             : explanation.Remedy;
+
+        static string Confirm(string name) => $"'stonith_admin {PlainText.ShellOption("--confirm", name)}'";
     }
 
     // Why no node would be left to run the services, if these leave; null if one is.

@@ -33,15 +33,12 @@ internal sealed class ServiceForecaster(PacemakerView pacemaker, string[] leavin
             return NoPlan($"{affected}: --services shows where each will run.");
         }
 
-        using CrmSimulate scheduler = new(timeout, cancellationToken);
+        await using CrmSimulate scheduler = new(timeout, cancellationToken);
         if (await scheduler.ReadCibAsync(leaving) is not { } cib
             || !await scheduler.RunAsync(cib, _plan.Read)
             || _plan.ChangesOf(pacemaker) is not { } changes)
         {
-            return NoPlan(scheduler.LocalError is { } error
-                ? $"{affected}, and where each will run is not known: {error}."
-                : $"{affected}, and crm_simulate did not say where each will run. It needs Pacemaker 2.1, and in a "
-                    + "large cluster a longer --timeout.");
+            return NoPlan($"{affected}, and where each will run is not known: {WhyNot(scheduler)}.");
         }
 
         if (new PlainConstraints(cib).Rewrite() is { } constraint)
@@ -59,9 +56,8 @@ internal sealed class ServiceForecaster(PacemakerView pacemaker, string[] leavin
         ChangingAttributes attributes = ChangingAttributes.Find(cib, pacemaker, changes, leaving);
         if (await FindUncertainAsync(scheduler, cib, attributes, changes) is not { } uncertain)
         {
-            string remedy = scheduler.LocalError ?? "give a longer --timeout";
             return NoPlan($"{affected}, and crm_simulate did not say whether their places depend on "
-                + $"{UncertainService.Describe(attributes.Names)}: {remedy}.");
+                + $"{UncertainService.Describe(attributes.Names)}: {WhyNot(scheduler)}.");
         }
 
         IEnumerable<ServiceMove> moves = ServicePlan.MovesOf(changes)
@@ -70,6 +66,9 @@ internal sealed class ServiceForecaster(PacemakerView pacemaker, string[] leavin
     }
 
     private static ServiceForecast.Missing NoPlan(string text) => new(NoForecast.NoPlan, text);
+
+    private static string WhyNot(CrmSimulate scheduler) =>
+        scheduler.Failure?.Note ?? "crm_simulate's answer lacks a part, or has one that this command does not know";
 
     // Null if one of the scheduler's answers is missing.
     private async Task<List<UncertainService>?> FindUncertainAsync(

@@ -59,7 +59,7 @@ internal static class StatusText
         ClusterView view = report.Details.View;
         if (view.ClusterName is { } name)
         {
-            Line(writer, "cluster", TextTable.Printable(name));
+            Line(writer, "cluster", PlainText.Printable(name));
         }
 
         if (view.Votes is { } votes)
@@ -70,14 +70,14 @@ internal static class StatusText
 
         foreach (ClusterNode node in view.Nodes)
         {
-            string nodeName = node.Name is { } known ? TextTable.Printable(known) + ", " : "";
+            string nodeName = node.Name is { } known ? PlainText.Printable(known) + ", " : "";
             string nodeVotes = node.Votes is { } count ? $", {count} {(count == 1 ? "vote" : "votes")}" : "";
             Line(writer, $"node {node.Id}", nodeName + Names.Of(node.State) + nodeVotes);
         }
 
         foreach (string sentence in Sentences(report))
         {
-            writer.WriteLine(TextTable.Printable(sentence));
+            writer.WriteLine(PlainText.Printable(sentence));
         }
     }
 
@@ -156,13 +156,14 @@ internal static class StatusText
             {
                 EncryptionSetting.Off => Outdated("no encryption (crypto_cipher)"),
                 EncryptionSetting.Default => "corosync.conf names no cipher (crypto_cipher). corosync up to 3.1.10 "
-                    + "then does not encrypt. Later releases do, and need a key.",
+                    + "then does not encrypt. Its main branch of August 2026 does, and needs a key, so a newer release "
+                    + "may too.",
                 _ => null,
             };
 
         static string Outdated(string setting) =>
-            $"corosync.conf has {setting}. The release of corosync after 3.1.10 does not start with that, unless "
-            + "its package was built to allow it.";
+            $"corosync.conf has {setting}. corosync's main branch of August 2026 does not start with that, unless it "
+            + "was built to allow it. Releases newer than 3.1.10 may do the same.";
     }
 
     private static void Line(TextWriter writer, string name, string? value) =>

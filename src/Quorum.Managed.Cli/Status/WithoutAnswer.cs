@@ -41,15 +41,15 @@ internal sealed record WithoutAnswer(
 
     public void Write(TextWriter writer)
     {
-        writer.WriteLine(TextTable.Printable(Text));
+        writer.WriteLine(PlainText.Printable(Text));
         foreach (UncertainService service in Uncertain)
         {
-            writer.WriteLine(TextTable.Printable($"  {service.Service} {service.Text}"));
+            writer.WriteLine(PlainText.Printable($"  {service.Service} {service.Text}"));
         }
 
         foreach (ServiceMove move in Moves)
         {
-            writer.WriteLine(TextTable.Printable($"  {move.Service} {move.Text}"));
+            writer.WriteLine(PlainText.Printable($"  {move.Service} {move.Text}"));
         }
     }
 

@@ -138,7 +138,10 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
 
         if (PacemakerText.WhyIdle(pacemaker, view, leaving) is { } idle)
         {
-            return new Judgement(forecast, notes, new ServiceForecast.Missing(NoForecast.NoNodeLeft, idle));
+            return new Judgement(forecast, notes, pacemaker.HealthFailure is { } failure
+                && PacemakerText.WhyIdle(pacemaker.WithoutYellow(), view, leaving) is null
+                ? new(NoForecast.PacemakerMissed, $"Whether yellow nodes take services is not known: {failure.Note}.")
+                : new(NoForecast.NoNodeLeft, idle));
         }
 
         IEnumerable<string> down = leaving.Select(pacemaker.Find).OfType<PacemakerNode>().Concat(remote)

@@ -13,14 +13,10 @@ internal static class TextTable
         int[] widths = [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Max(row => row[column].Length))];
         foreach (string[] row in rows)
         {
-            IEnumerable<string> cells = row.Select((cell, column) => Printable(cell).PadRight(widths[column]));
+            IEnumerable<string> cells = row.Select((cell, i) => PlainText.Printable(cell).PadRight(widths[i]));
             writer.WriteLine(string.Join(Gap, cells).TrimEnd());
         }
     }
-
-    // What a daemon reports goes to terminals and to readers of lines: nothing in it ends a line or moves the cursor.
-    public static string Printable(string text) =>
-        string.Concat(text.Select(static c => char.IsControl(c) ? '?' : c));
 }
 
 // Text shortened to a number of columns.

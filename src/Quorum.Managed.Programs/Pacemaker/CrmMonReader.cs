@@ -23,7 +23,6 @@ internal sealed class CrmMonReader(XmlReader xml)
     // Where the resource that was read last is active.
     private List<string> _places = [];
     private PacemakerView _view = new();
-    private string? _code;
     private bool _runs;
 
     // also: gets the section's name and the reader at each element, of which it may read attributes. Throws
@@ -32,7 +31,7 @@ internal sealed class CrmMonReader(XmlReader xml)
     {
         CrmMonReader reader = new(xml);
         string section = "";
-        PacemakerTool.Visit(xml, _ =>
+        ToolStatus status = PacemakerTool.Visit(xml, _ =>
         {
             section = xml.Depth == 1 ? xml.Name : section;
             also?.Invoke(section, xml);
@@ -40,12 +39,16 @@ internal sealed class CrmMonReader(XmlReader xml)
         });
 
         // The codes are CRM_EX_INSUFFICIENT_PRIV and CRM_EX_DISCONNECT.
-        return reader._code switch
+        return status.Code switch
         {
             "0" when reader._nodes.Count > 0 => new(PacemakerOutcome.Answered, reader.Complete()),
             "4" => new(PacemakerOutcome.Refused) { WasReached = true },
             "102" when !reader._runs => new(PacemakerOutcome.NotRunning),
-            _ => new(PacemakerOutcome.Silent) { WasReached = reader._runs },
+            _ => new(PacemakerOutcome.Silent)
+            {
+                WasReached = reader._runs,
+                Failure = ToolFailure.Failed("crm_mon", status.Words),
+            },
         };
     }
 
@@ -85,9 +88,6 @@ internal sealed class CrmMonReader(XmlReader xml)
     {
         switch (xml.Depth, section, xml.Name)
         {
-            case (1, "status", _):
-                _code = Text("code");
-                break;
             case (1, "pacemakerd", _):
                 _runs = Text("state") is "running";
                 break;

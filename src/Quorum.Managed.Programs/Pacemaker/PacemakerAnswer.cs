@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorum.Managed.Programs;
 
 // Callers switch over these without a default, so that the compiler finds a case that they have forgotten.
@@ -28,8 +26,8 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
     // and without it crm_mon 2.1.5 reports the code 0 and no cluster.
     public bool WasReached { get; init; }
 
-    // Why crm_mon could not be started. Pacemaker itself may be well then.
-    public string? StartError { get; init; }
+    // Why the outcome is Silent. Null means that the time was over.
+    public ToolFailure? Failure { get; init; }
 
     // Whether corosync has a trace of Pacemaker, or could not be asked for one. Only PacemakerQuestion looks for it.
     public bool IsInUse { get; init; }
@@ -37,15 +35,20 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
     // Why there is no view, as the end of a sentence.
     public string? WhyNot => Outcome switch
     {
-        PacemakerOutcome.Refused or PacemakerOutcome.Silent when WasReached && IsRootWithoutCapability() =>
+        PacemakerOutcome.Refused or PacemakerOutcome.Silent when WasReached && OwnRights.IsRootWithoutCapability() =>
             "Pacemaker refuses root without the capability CAP_DAC_OVERRIDE. For a service, run 'systemctl edit', add "
             + "CapabilityBoundingSet=CAP_DAC_OVERRIDE below [Service], and restart it",
         PacemakerOutcome.NotInstalled => "Pacemaker was not asked: its program crm_mon is not installed here",
         PacemakerOutcome.NotRunning => "Pacemaker does not run on this node",
-        PacemakerOutcome.Refused => "only root and the group haclient may ask Pacemaker",
+        PacemakerOutcome.Refused when OwnRights.IsRootOrInHaclient() =>
+            "Pacemaker refuses this process, although its user has the right to ask. Look for a denial by SELinux or "
+            + "AppArmor in the audit log, and check Pacemaker's ACLs if they are enabled",
+        PacemakerOutcome.Refused => "Pacemaker refuses this process: only root and the group haclient may ask it",
         PacemakerOutcome.TooOld =>
             "the program crm_mon on this machine cannot answer in XML. Pacemaker 2.0.3 and later can",
-        PacemakerOutcome.Silent when StartError is not null => "Pacemaker was not asked: " + StartError,
+        PacemakerOutcome.Silent when Failure is { Kind: ToolFailureKind.NotStarted } =>
+            "Pacemaker was not asked: " + Failure.Text,
+        PacemakerOutcome.Silent when Failure is { Kind: ToolFailureKind.Failed } => Failure.Text,
         PacemakerOutcome.Silent => "Pacemaker does not answer on this node. 'crm_mon -1' shows why",
         PacemakerOutcome.OtherCluster =>
             "Pacemaker's nodes are not those that corosync has, or corosync did not report its nodes in time. Compare "
@@ -58,7 +61,7 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
     {
         PacemakerOutcome.NotInstalled or PacemakerOutcome.NotRunning or PacemakerOutcome.Refused =>
             IsInUse ? WhyNot : null,
-        PacemakerOutcome.Silent when StartError is not null => IsInUse ? WhyNot : null,
+        PacemakerOutcome.Silent when Failure is { Kind: not ToolFailureKind.Late } => IsInUse ? WhyNot : null,
         PacemakerOutcome.Silent => IsInUse ? WhyNot + ". If it is only slow, give a longer --timeout" : null,
         PacemakerOutcome.TooOld or PacemakerOutcome.OtherCluster or PacemakerOutcome.Answered => WhyNot,
     };
@@ -70,22 +73,4 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
             view.Knows(node) || view.Find(node.Id) is null || node.State == ClusterNodeState.Absent))
             ? this
             : new(PacemakerOutcome.OtherCluster);
-
-    private static bool IsRootWithoutCapability()
-    {
-        const string field = "CapEff:";
-        const ulong opensAllFiles = 1 << 1; // CAP_DAC_OVERRIDE
-        try
-        {
-            return Environment.IsPrivilegedProcess && File.ReadLines("/proc/self/status").Any(static line =>
-                line.StartsWith(field, StringComparison.Ordinal)
-                && ulong.TryParse(
-                    line.AsSpan(field.Length), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong set)
-                && (set & opensAllFiles) == 0);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
 }

@@ -6,11 +6,6 @@ using static Quorum.Managed.Programs.SpawnCalls;
 
 namespace Quorum.Managed.Programs;
 
-// What came of running a tool. Answer: null if the tool is missing, was too slow, or wrote no complete XML. Errors: the
-// beginning of its standard error. StartError: why it could not be started, as the end of a sentence.
-internal sealed record ToolResult<T>(T? Answer, string Errors = "", string? StartError = null)
-    where T : class;
-
 // Runs one of Pacemaker's tools, and reads its XML while the tool writes it: a large cluster's answer has megabytes.
 // The tool gets none of the caller's variables, because CIB_file, CIB_shadow and others lead it to another cluster.
 // .NET's Process is not used, because it aborts a program that reaps all of its children, as quorum exec does.
@@ -23,6 +18,8 @@ internal static class PacemakerTool
     {
         DtdProcessing = DtdProcessing.Prohibit,
         XmlResolver = null,
+        // A tool can write a control character as a reference, such as &#27;, although XML forbids that.
+        CheckCharacters = false,
         IgnoreComments = true,
         IgnoreWhitespace = true,
         // A broken answer might never end.
@@ -47,12 +44,12 @@ internal static class PacemakerTool
     {
         if (Find(command[0]) is not { } program)
         {
-            return new(null, StartError: $"the program {command[0]} is not installed here");
+            return new(null, new(ToolFailureKind.NotStarted, $"the program {command[0]} is not installed here"));
         }
 
         if (timeout <= TimeSpan.Zero)
         {
-            return new(null);
+            return new(null, ToolFailure.Late(command[0]));
         }
 
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -66,14 +63,15 @@ internal static class PacemakerTool
             try
             {
                 // A thread of its own, because the reader blocks it until the tool has written its answer.
-                Task<T?> answer = OnOwnThreadAsync(() => Parse(output, read));
+                Task<(T?, string)> answer = OnOwnThreadAsync(() => ReadAll(output, read));
                 string complaints = await ReadStartAsync(errors, limit.Token).ConfigureAwait(false);
-                T? result = await answer.WaitAsync(limit.Token).ConfigureAwait(false);
+                (T? result, string problem) = await answer.WaitAsync(limit.Token).ConfigureAwait(false);
 
                 // The loaders of glibc and musl have these words in common, and do not translate them.
-                return result is null && complaints.Contains("loading shared librar", StringComparison.Ordinal)
-                    ? CannotStart(complaints.Split('\n')[0])
-                    : new(result, complaints);
+                return result is not null ? new(result)
+                    : complaints.Contains("loading shared librar", StringComparison.Ordinal)
+                        ? CannotStart(complaints.Split('\n')[0])
+                    : new(null, ToolFailure.Failed(command[0], $"{complaints} {problem}"));
             }
             finally
             {
@@ -83,42 +81,77 @@ internal static class PacemakerTool
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TaskSchedulerException
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return pid is null || e is TaskSchedulerException ? CannotStart(e.Message) : new(null);
+            return e is OperationCanceledException ? new(null, ToolFailure.Late(command[0]))
+                : pid is null || e is TaskSchedulerException ? CannotStart(e.Message)
+                : new(null, ToolFailure.Failed(command[0], e.Message));
         }
 
-        ToolResult<T> CannotStart(string why) => new(
-            null,
-            StartError: $"the program {program} cannot be started ({why.TrimEnd('.')}). Check its permissions, its "
-                + "package, and this process's limits");
+        ToolResult<T> CannotStart(string why) => new(null, new(
+            ToolFailureKind.NotStarted,
+            $"the program {program} cannot be started ({PlainText.Printable(why.TrimEnd('.'))}). Check its "
+                + "permissions, its package, and this process's limits"));
     }
 
-    // Lets visit read the attributes of each element. The result is for AskAsync, to which null means no answer.
-    public static XmlReader Visit(XmlReader xml, Action<XmlReader> visit)
+    // Lets visit read the attributes of each element.
+    public static ToolStatus Visit(XmlReader xml, Action<XmlReader> visit)
     {
+        (string? code, string? meaning, string? errors) = (null, null, null);
         while (xml.Read())
         {
             if (xml.NodeType == XmlNodeType.Element)
             {
+                if (xml is { Depth: 1, Name: "status" })
+                {
+                    (code, meaning) = (xml.GetAttribute("code"), xml.GetAttribute("message"));
+                }
+
                 visit(xml);
+            }
+            else if (xml.NodeType == XmlNodeType.Text && code is not null)
+            {
+                errors ??= xml.Value;
             }
         }
 
-        return xml;
+        return new ToolStatus(code, errors ?? (code is "0" ? null : meaning) ?? "");
     }
 
-    // Null if the stream has no XML, or ends in the middle of it.
-    public static T? Parse<T>(Stream output, Func<XmlReader, T?> read)
+    // Never throws. Without an answer, Problem says what is wrong with the XML, and is empty if there was none at all.
+    public static (T? Answer, string Problem) Parse<T>(Stream output, Func<XmlReader, T?> read)
         where T : class
     {
         try
         {
-            using XmlReader reader = XmlReader.Create(output, Settings);
-            return read(reader);
+            using TolerantReader text = new(output);
+            if (text.EndOfStream)
+            {
+                return (null, "");
+            }
+
+            using XmlReader reader = XmlReader.Create(text, Settings);
+            return read(reader) is { } answer ? (answer, "") : (null, "Its answer is not the expected one.");
         }
-        catch (Exception e) when (e is XmlException or IOException or ObjectDisposedException)
+        catch (Exception e)
         {
-            return null;
+            return (null, "Its answer cannot be read: " + e.Message);
         }
+    }
+
+    // Reads on after broken XML. Otherwise the tool would wait for space in the pipe, and would seem to be slow.
+    private static (T? Answer, string Problem) ReadAll<T>(Stream output, Func<XmlReader, T?> read)
+        where T : class
+    {
+        (T?, string) result = Parse(output, read);
+        try
+        {
+            output.CopyTo(Stream.Null);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException or NotSupportedException)
+        {
+            // The question is over, and the pipe is closed.
+        }
+
+        return result;
     }
 
     private static Task<T> OnOwnThreadAsync<T>(Func<T> blocking) => Task.Factory.StartNew(
@@ -177,6 +210,23 @@ internal static class PacemakerTool
             // A process that hangs in the kernel does not end, and must not hold up the answer.
             await ((Task)OnOwnThreadAsync(() => Waitpid(pid, 0, 0)).WaitAsync(TimeSpan.FromMilliseconds(200)))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // Replaces bytes that are not UTF-8, and characters that XML forbids. Pacemaker passes on an agent's words, and
+    // cuts them even in the middle of a letter.
+    private sealed class TolerantReader(Stream stream)
+        : StreamReader(stream, Encoding.UTF8, detectEncodingFromByteOrderMarks: false, leaveOpen: true)
+    {
+        public override int Read(char[] buffer, int index, int count)
+        {
+            int length = base.Read(buffer, index, count);
+            foreach (ref char letter in buffer.AsSpan(index, length))
+            {
+                letter = XmlConvert.IsXmlChar(letter) || char.IsSurrogate(letter) ? letter : '\uFFFD';
+            }
+
+            return length;
         }
     }
 }

@@ -39,6 +39,9 @@ internal sealed record PacemakerView
     // Pacemaker has chosen no coordinator yet. Until then it calls all nodes unclean and all services stopped.
     public bool IsStarting { get; init; }
 
+    // Why it is not known whether yellow health keeps services away from a node. Null if that is known or not needed.
+    public ToolFailure? HealthFailure { get; init; }
+
     public IEnumerable<PacemakerNode> AllNodes => Nodes.Concat(RemoteNodes);
 
     public PacemakerNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
@@ -49,6 +52,10 @@ internal sealed record PacemakerView
 
     public PacemakerView WithEachNode(Func<PacemakerNode, PacemakerNode> change) =>
         this with { Nodes = [.. Nodes.Select(change)], RemoteNodes = [.. RemoteNodes.Select(change)] };
+
+    // The view of a cluster in which nodes with yellow health take services.
+    public PacemakerView WithoutYellow() =>
+        WithEachNode(static node => node.BadHealth is "yellow" ? node with { BadHealth = null } : node);
 
     // corosync's view, with Pacemaker's name for each node that corosync.conf does not name.
     public ClusterView AddNames(ClusterView view) => view with

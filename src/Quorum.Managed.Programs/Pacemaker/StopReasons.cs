@@ -60,8 +60,7 @@ internal sealed class StopReasons
             return Add(view, cib);
         }
 
-        StopReason unknown = new(
-            $"whether that is intended is not known: {result.StartError ?? "cibadmin did not answer"}", false);
+        StopReason unknown = new($"whether that is intended is not known: {result.Failure!.Text}", false);
         return view with
         {
             Services = [.. view.Services.Select(one => IsIdle(one) ? one with { StopReason = unknown } : one)],

@@ -30,6 +30,8 @@ internal static class OptionNames
 
     public static string UseModelV0 { get; set; } = "use QuorumModel.V0";
 
+    public static string UseFallback { get; set; } = "set " + nameof(QuorumConnectionOptions.FallBackToV0);
+
     public static string UseConfiguration { get; set; } = "use CmapMap.Configuration";
 
     public static string AllowUnsafeListing { get; set; } = "set AllowUnsafeListing";

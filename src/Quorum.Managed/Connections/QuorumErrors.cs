@@ -80,7 +80,7 @@ internal static class QuorumErrors
                 0,
                 IpcStage.Request,
                 $"The daemon does not offer model {model} (error {(int)error}). Model V1 needs corosync 3.1.0 or "
-                + $"newer: {OptionNames.UseModelV0}.")
+                + $"newer: {OptionNames.UseFallback}.")
             : RefusedAtConnect(model == QuorumModel.V1 ? ModelGetTypeRequest.Name : GetQuorumTypeRequest.Name, error);
 
     public static QuorumConnectException OldDaemon(IpcAddress address) => new(
@@ -88,7 +88,7 @@ internal static class QuorumErrors
         0,
         IpcStage.Request,
         $"The daemon at {address} is corosync 2.x, which has no model V1 and crashes when asked for it; "
-        + $"it was not asked: {OptionNames.UseModelV0}.");
+        + $"it was not asked: {OptionNames.UseFallback}.");
 
     public static QuorumConnectException ModelUnknown(
         IpcAddress address, int errno, string why, Exception? cause = null) => new(

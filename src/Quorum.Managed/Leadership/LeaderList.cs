@@ -1,77 +1,182 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// Finds the elections of a cluster, and who leads in each.
-internal static class LeaderList
+// Finds the elections of a cluster, and asks once who leads in each. Whatever cannot be asked throws QuorumException,
+// so that null always means that no leader has answered.
+internal sealed class LeaderList(
+    CpgConnectionOptions options,
+    IReadOnlyDictionary<NodeId, ConfiguredNode> nodes,
+    Dictionary<string, LeaderKey?> keys,
+    string[] groups,
+    TimeProvider time)
 {
     // A leader answers a process that joins its board within milliseconds, unless the ring changes.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
+    // When the leader of any election has last answered.
+    private long _answeredAt = time.GetTimestamp();
+
+    public IEnumerable<string> Elections =>
+        keys.Keys.Concat(groups).Select(ElectionGroups.ElectionOf).OfType<string>().Distinct(StringComparer.Ordinal);
+
+    public bool HasPacemaker => groups.Contains(PacemakerPresence.Controllers, StringComparer.Ordinal);
+
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
         CorosyncConnectionOptions connection, CancellationToken cancellationToken)
     {
-        new LeaderElectionOptions { Connection = connection }.Validate();
-        string[] names = await NamesAsync(connection, cancellationToken).ConfigureAwait(false);
-        LeaderInfo?[] leaders = await Task.WhenAll(
-            names.Select(name => LeaderOfAsync(name, connection, cancellationToken))).ConfigureAwait(false);
-        SortedDictionary<string, LeaderInfo?> byName = new(StringComparer.Ordinal);
-        foreach ((string name, LeaderInfo? leader) in names.Zip(leaders))
-        {
-            byName[name] = leader;
-        }
-
-        return byName;
+        LeaderList list = await FindAsync(connection, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+        return await list.AskAsync(list.Elections, cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task<string[]> NamesAsync(
-        CorosyncConnectionOptions connection, CancellationToken cancellationToken)
+    // Joins no group.
+    public static async Task<LeaderList> FindAsync(
+        CorosyncConnectionOptions connection, TimeProvider time, CancellationToken cancellationToken)
     {
-        HashSet<string> keys = new(StringComparer.Ordinal);
+        new LeaderElectionOptions { Connection = connection }.Validate();
+        Dictionary<string, LeaderKey?> keys = new(StringComparer.Ordinal);
+        ClusterConfiguration configuration;
         CmapConnection map = await CmapConnection
             .ConnectAsync(connection, cancellationToken: cancellationToken).ConfigureAwait(false);
         await using (map.ConfigureAwait(false))
         {
-            await foreach (CmapKey key in map
-                .ListKeysAsync(ElectionGroups.NamedByPacemakerPrefix, cancellationToken).ConfigureAwait(false))
+            configuration = await new ConfigurationReader(ConfigurationDetail.Names)
+                .ReadAsync(map, cancellationToken).ConfigureAwait(false);
+            await foreach ((string key, CmapValue value) in map
+                .ListAsync(ElectionGroups.NamedByPacemakerPrefix, cancellationToken).ConfigureAwait(false))
             {
-                _ = keys.Add(key.Name);
+                keys[key] = value.TryGetText(out string? text) ? LeaderKey.TryParse(text) : null;
             }
         }
 
-        CpgConnection groups = await CpgConnection
-            .ConnectAsync(ServiceOptions.Of<CpgConnectionOptions>(connection), cancellationToken)
-            .ConfigureAwait(false);
-        await using (groups.ConfigureAwait(false))
+        // With the usual rings, each election would take 3 MB of /dev/shm.
+        CpgConnectionOptions options =
+            ServiceOptions.Of<CpgConnectionOptions>(connection) with { HasShortMessages = true };
+        CpgConnection cpg = await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+        await using (cpg.ConfigureAwait(false))
         {
-            keys.UnionWith((await groups.GetGroupsAsync(cancellationToken).ConfigureAwait(false))
-                .Select(static group => group.Name));
+            IReadOnlyList<CpgGroup> groups = await cpg.GetGroupsAsync(cancellationToken).ConfigureAwait(false);
+            return new(options, configuration.Nodes, keys, [.. groups.Select(static group => group.Name)], time);
         }
-
-        return [.. keys.Select(ElectionGroups.ElectionOf).OfType<string>().Distinct(StringComparer.Ordinal)];
     }
 
-    private static async Task<LeaderInfo?> LeaderOfAsync(
-        string name, CorosyncConnectionOptions connection, CancellationToken cancellationToken)
+    // Connects for one election after the other, so that corosync is not flooded, and waits for all answers together.
+    public async Task<IReadOnlyDictionary<string, LeaderInfo?>> AskAsync(
+        IEnumerable<string> elections, CancellationToken cancellationToken)
     {
-        LeaderElectionOptions options = new() { Connection = connection };
-        ElectionConnector connector = new(connection, TimeProvider.System);
-        TaskCompletionSource reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        LeaderBoard board = new(name, options, connector, TimeProvider.System, leader =>
+        Dictionary<string, Task<LeaderInfo?>> answers = new(StringComparer.Ordinal);
+        try
         {
-            if (leader is not null)
+            foreach (string name in elections)
             {
-                _ = reported.TrySetResult();
+                CpgConnection board =
+                    await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+                answers[name] = LeaderOfAsync(name, board, cancellationToken);
             }
-        });
-        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task running = board.RunAsync(stop.Token);
-        await Task.WhenAny(reported.Task, Task.Delay(AnswerTimeout, TimeProvider.System, stop.Token))
-            .ConfigureAwait(false);
-        LeaderInfo? leader = board.Leader;
-        await stop.CancelAsync().ConfigureAwait(false);
-        await running.ConfigureAwait(false);
+        }
+        finally
+        {
+            await ((Task)Task.WhenAll(answers.Values)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         cancellationToken.ThrowIfCancellationRequested();
-        return leader;
+        SortedDictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
+        foreach ((string name, Task<LeaderInfo?> answer) in answers)
+        {
+            leaders[name] = await answer.ConfigureAwait(false);
+        }
+
+        return leaders;
+    }
+
+    // Gives each notification to heard. False if the time is over before isLast has accepted one.
+    private async Task<bool> HearAsync(
+        CpgConnection board,
+        HeardNotices heard,
+        Predicate<CpgNotification> isLast,
+        TimeSpan timeout,
+        CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource late = new(timeout, time);
+        using CancellationTokenSource end =
+            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, late.Token);
+        try
+        {
+            await foreach (CpgNotification notification in
+                board.ReadNotificationsAsync(end.Token).ConfigureAwait(false))
+            {
+                if (notification is CpgMessage message)
+                {
+                    heard.Read(message);
+                }
+                else if (notification is CpgGroupChanged change)
+                {
+                    heard.Forget(change.Left);
+                }
+
+                if (isLast(notification))
+                {
+                    return true;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The time is over.
+        }
+
+        return false;
+    }
+
+    // Disposes the connection.
+    private async Task<LeaderInfo?> LeaderOfAsync(string name, CpgConnection board, CancellationToken cancellationToken)
+    {
+        await using (board.ConfigureAwait(false))
+        {
+            await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
+            CpgMember self = board.Self!.Value;
+            LeaderInfo? leader = null;
+            using HeardNotices heard = new(name, self, time, now => leader = now, static () => { });
+            heard.SetNodes(nodes);
+            LeaderKey? key = keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name));
+
+            // A busy process that leads many elections answers them one by one. So the wait is only over when no leader
+            // at all has answered for the whole timeout.
+            TimeSpan left = AnswerTimeout;
+            while (key is null && left.TotalMilliseconds >= 1)
+            {
+                if (await HearAsync(board, heard, _ => leader is not null, left, cancellationToken)
+                    .ConfigureAwait(false))
+                {
+                    Volatile.Write(ref _answeredAt, time.GetTimestamp());
+                    break;
+                }
+
+                left = AnswerTimeout - time.GetElapsedTime(Volatile.Read(ref _answeredAt));
+            }
+
+            // Silence proves nothing if corosync or this process has stalled. So this sends a message that names no
+            // leader, and reads until it has come back. By then all earlier notices have arrived.
+            await board.SendAsync(Notice.ToBytes(null), cancellationToken).ConfigureAwait(false);
+            bool isBack = await HearAsync(board, heard, IsOwn, options.RequestTimeout, cancellationToken)
+                .ConfigureAwait(false);
+            if (key is not null)
+            {
+                // Pacemaker has chosen this node, where the program that will lead may not have started yet.
+                Notice chosen = new(LeaderSource.Pacemaker, key.Token, key.Since, null);
+                heard.Read(new CpgMessage(self, Notice.ToBytes(chosen)));
+            }
+
+            return leader is not null || isBack ? leader : throw new QuorumException(
+                CorosyncError.TryAgain,
+                Errno.ETIMEDOUT,
+                IpcStage.Request,
+                $"Who leads '{name}' is not known: corosync has delivered no message for "
+                + $"{Durations.Format(options.RequestTimeout)}. It may be forming a ring, stopped or overloaded.");
+
+            bool IsOwn(CpgNotification notification) => notification is CpgMessage { Sender: var sender }
+                && sender.NodeId == self.NodeId && sender.ProcessId == self.ProcessId;
+        }
     }
 }

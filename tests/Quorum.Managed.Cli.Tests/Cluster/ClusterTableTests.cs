@@ -55,6 +55,10 @@ public sealed class ClusterTableTests
             lines.Any(static line => line.Contains(" 1446 ", StringComparison.Ordinal)), Is.EqualTo(hasNumber));
     }
 
+    [Test]
+    public void Escape_in_a_heading_does_not_reach_the_terminal() =>
+        Assert.That(Render(new ClusterTable(["a\u001b]0;x"], [], null, IsWhole: true)), Has.Some.Contains("a?]0;x"));
+
     private static string[] Render(ClusterTable table, int width = 80) => TerminalText
         .Render(table.Build(width, Height), width, Height, isPlain: true)
         .TrimEnd('\n').Split('\n');

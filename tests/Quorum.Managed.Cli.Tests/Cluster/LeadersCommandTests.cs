@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
@@ -64,6 +65,47 @@ public sealed class LeadersCommandTests
     }
 
     [Test]
+    public async Task Election_without_a_leader_is_unknown_only_while_a_Pacemaker_cannot_be_asked()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using CpgConnection observer = await JoinAsync(simulator, "quorum_managed.leaders." + _name);
+        CommandRun alone = await RunAsync(simulator, "leaders");
+        Assert.That((alone.ExitCode, alone.Out), Is.EqualTo((1, _name + ": nobody leads\n")), alone.Error);
+
+        await using CpgConnection pacemaker = await JoinAsync(simulator, "crmd\0");
+        CommandRun run = await RunAsync(simulator, "leaders");
+        Assert.That((run.ExitCode, run.Out), Is.EqualTo((2, "")));
+        Assert.That(run.Error, Does.Contain("not known: who leads " + _name));
+    }
+
+    [Test]
+    public async Task Named_election_is_the_only_one_that_is_joined()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=7 since=1"));
+        await using CpgConnection other = await JoinAsync(simulator, "quorum_managed.leaders.other");
+        CommandRun run = await RunAsync(simulator, "leaders", _name);
+        Assert.That(run.Out, Does.StartWith(_name + ": node1"), run.Error);
+        Assert.That((await RunAsync(simulator, "leaders", "typo")).Error, Does.Contain($"There are other, {_name}."));
+
+        await other.SendAsync(new byte[1]);
+        List<CpgGroupChanged> changes = await other.ReadNotificationsAsync()
+            .TakeWhile(static one => one is not CpgMessage).OfType<CpgGroupChanged>().ToListAsync();
+        Assert.That(changes, Has.Count.EqualTo(1), "its own join");
+    }
+
+    [TestCase("--jsn", 64)]
+    [TestCase("-j", 64)]
+    [TestCase("-- -j", 1)]
+    public async Task Word_with_a_hyphen_is_a_name_only_after_two_hyphens(string words, int code)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        CommandRun run = await CommandRun.InvokeAsync(
+            ["leaders", "--timeout", "120s", "--endpoint", simulator.Endpoint, .. words.Split(' ')]);
+        Assert.That(run.ExitCode, Is.EqualTo(code), run.Error);
+    }
+
+    [Test]
     public async Task Quiet_wait_of_a_node_that_does_not_lead_prints_nothing()
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
@@ -96,6 +138,13 @@ public sealed class LeadersCommandTests
         await stop.CancelAsync();
         end.SetResult();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+    }
+
+    private static async Task<CpgConnection> JoinAsync(QuorumSimulator simulator, string group)
+    {
+        CpgConnection member = await CpgConnection.ConnectAsync(PatientOptions.At(simulator.Endpoint));
+        await member.JoinAsync(group);
+        return member;
     }
 
     private static Task<CommandRun> RunAsync(QuorumSimulator simulator, params string[] words) =>

@@ -31,6 +31,14 @@ public sealed class CrmMonTests
     public async Task Program_that_cannot_be_started_is_none(string program) =>
         Assert.That(await RunAsync(program, Wait.Bound), Is.Null);
 
+    [Test]
+    public async Task Exception_of_the_reader_is_a_failure_and_is_not_thrown()
+    {
+        ToolResult<string> result = await PacemakerTool.AskAsync<string>(
+            ["echo", "<a/>"], static _ => throw new InvalidOperationException("a bug"), Wait.Bound, default);
+        Assert.That(result.Failure?.Text, Does.Contain("a bug"));
+    }
+
     private static async Task<PacemakerView?> RunAsync(string program, TimeSpan patience) =>
         (await PacemakerTool.AskAsync([program], static xml => CrmMonReader.Read(xml), patience, default)).Answer?.View;
 

@@ -57,10 +57,10 @@ public sealed class PacemakerCommandTests
         Assert.That(result.ExitCode, Is.EqualTo(code));
     }
 
-    // cibadmin answers if yellow keeps no service away.
+    // cibadmin's answer has crm_config if yellow keeps no service away.
     [TestCase("red", "echo '<crm_config/>'", 1)]
-    [TestCase("yellow", "exit 105", 1)]
-    [TestCase("yellow", "echo '<crm_config/>'", 0)]
+    [TestCase("yellow", "echo '<cib/>'", 1)]
+    [TestCase("yellow", "echo '<xpath-query><cib/><crm_config/></xpath-query>'", 0)]
     public async Task Node_in_bad_health_takes_no_services(string colour, string cibadmin, int code)
     {
         string answer = FakeCrmMon.Answer().Replace(" type=", $" health=\"{colour}\" type=", StringComparison.Ordinal);
@@ -70,6 +70,17 @@ public sealed class PacemakerCommandTests
         Assert.That(result.ExitCode, Is.EqualTo(code), result.Error);
         Assert.That(
             result.Output, code == 1 ? Does.Contain($"node1 (health is {colour})") : Does.Not.Contain("health"));
+    }
+
+    [Test]
+    public async Task Yellow_health_whose_meaning_cannot_be_asked_leaves_the_answer_open()
+    {
+        string answer = FakeCrmMon.Answer().Replace(" type=", " health=\"yellow\" type=", StringComparison.Ordinal);
+        await using RecordedCluster cluster = new(script: $"echo '{answer}'");
+        cluster.Program("cibadmin", "echo out of luck >&2; exit 1");
+        CommandResult result = await cluster.RunAsync("check --without 3");
+        Assert.That(result.Output, Does.Contain("is not known").And.Contain("out of luck"), result.Error);
+        Assert.That(result.ExitCode, Is.EqualTo(2));
     }
 
     [Test]
@@ -86,7 +97,7 @@ public sealed class PacemakerCommandTests
     [TestCase("back-before-its-fencing", "node3", 0, "Stays quorate without node3")]
     [TestCase("stop-all", "node3", 1, "stop-all-resources")]
     [TestCase("guest", "guest", 0, "Stays quorate without guest: remote and guest nodes have no vote.")]
-    [TestCase("healthy", "node3 --services", 2, "crm_simulate did not say")]
+    [TestCase("healthy", "node3 --services", 2, "cibadmin ended without an answer")]
     public async Task Node_may_be_taken_down_if_Pacemaker_leaves_the_others_running(
         string state, string nodes, int code, string words)
     {
@@ -155,7 +166,7 @@ public sealed class PacemakerCommandTests
     }
 
     [TestCase(true, "services ip, web, afterweb and vip (stopped: needs the ticket siteA")]
-    [TestCase(false, "Service web is stopped, and whether that is intended is not known: cibadmin did not answer.")]
+    [TestCase(false, "Service web is stopped, and whether that is intended is not known: the program cibadmin ended")]
     public async Task Status_asks_cibadmin_why_a_service_is_stopped(bool answers, string words)
     {
         await using RecordedCluster cluster = new("passive-site");

@@ -107,6 +107,19 @@ public sealed class PacemakerViewTests
         Assert.That(PacemakerText.Remedy(view.Explain(), pacemaker, view, hasPcs), Does.Contain($"'{command}'"));
     }
 
+    [Test]
+    public async Task Advised_confirmation_quotes_the_name_of_the_node()
+    {
+        SimulatedCluster cluster = new(2);
+        cluster.Kill(2);
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
+        view = view with { Nodes = [view.Nodes[0], view.Nodes[1] with { Name = "db2;reboot" }] };
+        Assert.That(
+            PacemakerText.Remedy(view.Explain(), new PacemakerView(), view, hasPcs: false),
+            Does.Contain(@"'stonith_admin --confirm db2\;reboot'"));
+    }
+
     // Pacemaker has a node unfenced when it joins, if its fencing takes away disks.
     [Test]
     public void Node_that_was_only_unfenced_was_not_fenced()

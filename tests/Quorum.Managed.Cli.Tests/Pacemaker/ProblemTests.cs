@@ -180,13 +180,18 @@ public sealed class ProblemTests
     }
 
     [Test]
+    public void Answer_that_cannot_be_evaluated_is_a_problem_and_no_exception() => Assert.That(
+        ClusterProblems.Of(Cluster(3), new PacemakerView { Services = [new("without-instances", [])] })[0].Kind,
+        Is.EqualTo(ProblemKind.DetailsMissing));
+
+    [Test]
     public void Words_of_an_agent_and_names_of_nodes_can_harm_neither_terminal_nor_shell()
     {
         PacemakerView view = RecordedCluster.Parse(RecordedCluster.AnswerOf("fencing-fails")
             .Replace("node3", "a;reboot", StringComparison.Ordinal)
             .Replace("it can", "&amp;#27;[2J" + new string('x', 5000), StringComparison.Ordinal))!;
         IReadOnlyList<ClusterProblem> problems = ClusterProblems.Of(Cluster(3), view);
-        Assert.That(problems[0].Command, Is.EqualTo(@"stonith_admin --history \* --verbose"));
+        Assert.That(problems[0].Command, Is.EqualTo(@"stonith_admin --history a\;reboot --verbose"));
         Assert.That(problems[1].Text, Does.Contain("?[2J").And.Length.LessThan(500));
     }
 

@@ -43,7 +43,7 @@ internal sealed class RecordedCluster : IAsyncDisposable
     public static PacemakerView ViewOf(string state) => Parse(AnswerOf(state))!;
 
     public static PacemakerView? Parse(string answer) => PacemakerTool.Parse(
-        new MemoryStream(Encoding.UTF8.GetBytes(answer)), static xml => CrmMonReader.Read(xml))?.View;
+        new MemoryStream(Encoding.UTF8.GetBytes(answer)), static xml => CrmMonReader.Read(xml)).Answer?.View;
 
     public static PacemakerAnswer Answered(PacemakerView view) => new(PacemakerOutcome.Answered, view);
 
@@ -61,11 +61,11 @@ internal sealed class RecordedCluster : IAsyncDisposable
         await _controller.JoinAsync("crmd\0");
     }
 
-    public Task<CommandResult> RunAsync(string command)
+    public Task<CommandResult> RunAsync(string command, string timeout = "120s")
     {
         Requirement.Check(HidesTools ? Rights.WhyNoMounts : null, Assert.Ignore, Assert.Fail);
         return CommandProcess.EndAsync(CommandProcess.StartUnder(
-            Surroundings, [.. command.Split(' '), "--timeout", "120s", "--endpoint", Corosync.Endpoint]));
+            Surroundings, [.. command.Split(' '), "--timeout", timeout, "--endpoint", Corosync.Endpoint]));
     }
 
     public async ValueTask DisposeAsync()

@@ -173,7 +173,7 @@ public sealed class ExplanationTests
         CommandRun run = await AskAsync(simulator, "status");
         Assert.That(run.Out, what is null
             ? Does.Not.Contain("corosync.conf has")
-            : Does.Contain($"\ncorosync.conf has {what}. The release of corosync after 3.1.10 does not start with"));
+            : Does.Contain($"\ncorosync.conf has {what}. corosync's main branch of August 2026 does not start"));
     }
 
     [TestCase(null, "corosync.conf names no cipher")]

@@ -119,6 +119,49 @@ public sealed class LeaderBoardTests : SimulatorFixture
     }
 
     [Test]
+    public async Task List_of_leaders_throws_if_an_election_cannot_be_joined()
+    {
+        await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        Refuses = static (service, id) =>
+            (service, id) == ("cpg", CpgJoinRequest.ResponseId) ? CorosyncError.Access : null;
+        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(At(1))));
+    }
+
+    [Test]
+    public async Task List_of_leaders_throws_if_corosync_delivers_nothing()
+    {
+        await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        Drops = static (service, _) => service == "cpg";
+        CorosyncConnectionOptions options = (CorosyncConnectionOptions)At(1) with
+        {
+            RequestTimeout = TimeSpan.FromSeconds(1),
+        };
+        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)));
+    }
+
+    [Test]
+    public async Task List_of_leaders_waits_for_as_long_as_other_leaders_keep_answering()
+    {
+        byte[] notice = Notice.ToBytes(new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null));
+        await using CpgConnection slow = await JoinAsync(2, ElectionGroups.Board("slow"));
+        await using CpgConnection quick = await JoinAsync(2, ElectionGroups.Board("quick"));
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+        Task<IReadOnlyDictionary<string, LeaderInfo?>> slowAnswer = list.AskAsync(["slow"], default);
+        await TimerAsync(1);
+        Time.Advance(TimeSpan.FromSeconds(0.5));
+
+        Task quickAnswer = list.AskAsync(["quick"], default);
+        await Wait.UntilAsync(() => quick.GetMembers(ElectionGroups.Board("quick")).Count == 2, "the join");
+        await quick.SendAsync(notice);
+        await Wait.ForAsync(quickAnswer);
+        Time.Advance(TimeSpan.FromSeconds(0.75));
+        await Wait.ForAsync(Task.WhenAny(slowAnswer, TimerAsync(0.25)));
+
+        await slow.SendAsync(notice);
+        Assert.That((await Wait.ForAsync(slowAnswer))["slow"], Is.Not.Null);
+    }
+
+    [Test]
     public async Task Join_that_takes_longer_than_a_request_may_is_reported_and_goes_on()
     {
         TaskCompletionSource<Exception?> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -125,6 +125,24 @@ public sealed class LeaderObserverTests
     }
 
     [Test]
+    public async Task Election_without_a_lease_advises_no_option_that_only_a_monitor_has()
+    {
+        await using SimulatorGroup hasty =
+            SimulatorGroup.Start(new SimulatedCluster(3), new() { TokenTimeout = TimeSpan.FromMilliseconds(100) });
+        await using LeaderElection election = new(_name, new() { Connection = PatientOptions.At(hasty[1].Endpoint) });
+        using CancellationTokenSource stop = new();
+        Task run = election.RunWhileLeaderAsync((_, _) => Task.CompletedTask, cancellationToken: stop.Token);
+        string? text = null;
+        await Wait.UntilAsync(
+            () => (text = election.Error?.Message)?.Contains("totem.consensus", StringComparison.Ordinal) == true,
+            "the error about the lease");
+
+        Assert.That(text, Does.EndWith("Set a longer totem.consensus."));
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => run);
+    }
+
+    [Test]
     public async Task Notice_that_corosync_did_not_take_in_time_is_sent_later()
     {
         QuorumSimulator node = _nodes.Simulators.First();

@@ -43,7 +43,7 @@ public sealed class ModelCheckTests
         Assert.Multiple(() =>
         {
             Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
-            Assert.That(error.Message, Does.Contain("2.x").And.Contain("QuorumModel.V0"));
+            Assert.That(error.Message, Does.Contain("2.x").And.Contain("set FallBackToV0"));
             Assert.That(error.IsTransient, Is.False);
             Assert.That(peer.RequestRing.SemaphoreValue, Is.Zero, "a request was committed");
             Assert.That(peer.RequestRing.WriteIndex, Is.Zero, "a request was written");

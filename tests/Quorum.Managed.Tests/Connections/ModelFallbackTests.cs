@@ -48,7 +48,7 @@ public sealed class ModelFallbackTests(bool is2x)
         QuorumConnectException error = Assert.Throws<QuorumConnectException>(
             () => QuorumConnection.Connect(Options with { FallBackToV0 = fallBack }))!;
         Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
-        Assert.That(error.Message, Does.Contain("QuorumModel.V0"));
+        Assert.That(error.Message, Does.Contain("set FallBackToV0"));
     }
 
     // Such a daemon records no stalls, so an empty record proves nothing.
@@ -143,7 +143,7 @@ public sealed class ModelFallbackTests(bool is2x)
         monitor.Start();
         QuorumSnapshot snapshot = await WaitAsync(monitor, static snapshot => snapshot.Error is not null);
         Assert.That(snapshot.State, Is.EqualTo(QuorumState.Unknown));
-        Assert.That(snapshot.Error!.Message, Does.Contain("QuorumModel.V0"));
+        Assert.That(snapshot.Error!.Message, Does.Contain("set FallBackToV0"));
     }
 
     // No counter is told, so nothing proves when a lease may begin.

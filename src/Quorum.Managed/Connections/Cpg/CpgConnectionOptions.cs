@@ -37,6 +37,9 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     // other process waits for its member.
     internal bool HasPrivateGroup { get; init; }
 
+    // The group is shared, but all its members send only short messages. So the smallest rings are enough too.
+    internal bool HasShortMessages { get; init; }
+
     internal override void Validate()
     {
         base.Validate();

@@ -92,8 +92,8 @@ internal sealed class ElectionLease : IAsyncDisposable
                         Refuse($"There can be no elected leader now. {now.Error?.Message} To have one, {UsePacemaker}"),
 
                     // These errors end with their own remedy.
-                    QuorumUnknownReason.NotExclusive or QuorumUnknownReason.LeaseUnavailable =>
-                        Refuse($"There can be no elected leader now. {now.Error?.Message.TrimEnd('.')}"),
+                    QuorumUnknownReason.NotExclusive or QuorumUnknownReason.LeaseUnavailable => Refuse(
+                        $"There can be no elected leader now. {LeaseErrors.ForElection(now.Error)?.TrimEnd('.')}"),
                     QuorumUnknownReason.Disconnected or QuorumUnknownReason.NoQuorumProvider =>
                         now.Error as QuorumException,
                     _ => null,

@@ -7,6 +7,10 @@ namespace Quorum.Managed;
 // Why a monitor says LeaseUnavailable, and what to do about it.
 internal static class LeaseErrors
 {
+    private static string OrLive => $", or {OptionNames.UseLive}";
+
+    private static string OrSmallerMargin => $", or a smaller {OptionNames.LeaseMargin}";
+
     public static QuorumException NoVotes() => Refuse(
         "corosync.conf has no node list with the votes of all nodes, or it cannot be read",
         "Add the node list, and let this process reach corosync's cmap service");
@@ -36,13 +40,17 @@ internal static class LeaseErrors
     public static QuorumException TooShort(TimeSpan consensus, TimeSpan margin, TimeSpan renewal) => Refuse(
         $"the consensus timeout ({Text(consensus)}) less the margin ({Text(margin)}) leaves "
         + $"{Text(consensus - margin)}, and its renewal takes up to {Text(renewal)}",
-        $"Set a longer totem.consensus, or a smaller {OptionNames.LeaseMargin}");
+        "Set a longer totem.consensus" + OrSmallerMargin);
+
+    // The error's text without the remedies that an election lacks: it always needs a lease, and its margin is fixed.
+    public static string? ForElection(Exception? error) => error?.Message
+        .Replace(OrSmallerMargin, "", StringComparison.Ordinal).Replace(OrLive, "", StringComparison.Ordinal);
 
     private static string Text(TimeSpan time) =>
         time.TotalMilliseconds.ToString("F0", CultureInfo.InvariantCulture) + " ms";
 
     private static QuorumException Refuse(string why, string remedy, Exception? cause = null) =>
-        NoLease($"{why}. {remedy}, or {OptionNames.UseLive}.", cause);
+        NoLease($"{why}. {remedy}{OrLive}.", cause);
 
     private static QuorumException NoLease(string text, Exception? cause) =>
         new(CorosyncError.NotSupported, 0, IpcStage.Request, "There is no lease: " + text, cause);
