@@ -7,20 +7,22 @@ namespace Quorum.Managed.AspNetCore;
 // not enough: a WebSocket or a hub does not look at that token, and ends only with its connection.
 internal sealed class AbortAtLoss : IDisposable
 {
+    private readonly Lock _lock = new();
+
     // The loss comes on another thread, and HttpContext is not thread-safe. The server's Abort is.
     private readonly IHttpRequestLifetimeFeature _request;
     private readonly CancellationToken _lost;
     private readonly CancellationTokenRegistration _registration;
-    private volatile bool _hasBegun;
     private volatile bool _hasAborted;
-    private volatile bool _isDisposed;
+    private bool _hasBegun;
+    private bool _isDisposed;
 
     public AbortAtLoss(HttpContext context, CancellationToken lost)
     {
         _request = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
         _lost = lost;
         context.Response.OnStarting(static self => ((AbortAtLoss)self).OnStarting(), this);
-        _registration = lost.UnsafeRegister(static self => ((AbortAtLoss)self!).AbortIfDue(), this);
+        _registration = lost.UnsafeRegister(static self => ((AbortAtLoss)self!).OnLost(), this);
     }
 
     public bool HasAborted => _hasAborted;
@@ -29,26 +31,37 @@ internal sealed class AbortAtLoss : IDisposable
     // server uses its objects again for the next request.
     public void Dispose()
     {
-        _isDisposed = true;
         _registration.Dispose();
+        lock (_lock)
+        {
+            _isDisposed = true;
+        }
     }
+
+    // Closing thousands of sockets takes time, and the thread of the loss still has to cancel the other requests.
+    private void OnLost() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static self => self.AbortIfDue(), this, preferLocal: false);
 
     private Task OnStarting()
     {
-        _hasBegun = true;
+        lock (_lock)
+        {
+            _hasBegun = true;
+        }
 
-        // Without the barrier, this thread could miss the loss while the thread of the loss misses _hasBegun.
-        Interlocked.MemoryBarrier();
         AbortIfDue();
         return Task.CompletedTask;
     }
 
     private void AbortIfDue()
     {
-        if (_hasBegun && _lost.IsCancellationRequested && !_isDisposed)
+        lock (_lock)
         {
-            _hasAborted = true;
-            _request.Abort();
+            if (_hasBegun && _lost.IsCancellationRequested && !_isDisposed && !_hasAborted)
+            {
+                _hasAborted = true;
+                _request.Abort();
+            }
         }
     }
 }

@@ -104,8 +104,6 @@ public static partial class QuorumEndpointExtensions
         CancellationToken aborted = context.RequestAborted;
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(aborted, lost);
         context.RequestAborted = either.Token;
-
-        // Callbacks run newest first, so a callback of the endpoint that blocks cannot delay the abort.
         AbortAtLoss abort = new(context, lost);
         try
         {
@@ -145,7 +143,7 @@ public static partial class QuorumEndpointExtensions
 
         context.Response.Clear();
         byte[] problem = ProblemOf(monitor.Current);
-        if (!context.Response.Body.CanSeek)
+        if (context.Response.Body is { CanSeek: false } and not FileBufferingWriteStream)
         {
             // The stream of a middleware may hold bytes of the endpoint that HasWritten cannot see. With a declared
             // length, the server then fails the response, and does not send a 503 that nobody can read.

@@ -34,7 +34,11 @@ internal sealed class ServiceHost(IServiceProvider services)
     public static void AddTo(IServiceCollection registered)
     {
         registered.TryAddSingleton<ServiceHost>();
-        registered.TryAddEnumerable(ServiceDescriptor.Transient<IHostedService, StartMarker>());
+        if (!registered.Any(static each => !each.IsKeyedService && each.ImplementationType == typeof(StartMarker)))
+        {
+            // First, so that the constructors of all other services see Current.
+            registered.Insert(0, ServiceDescriptor.Transient<IHostedService, StartMarker>());
+        }
     }
 
     // The host of the monitor or the election that runs the work, whatever wrapper the service has around it.

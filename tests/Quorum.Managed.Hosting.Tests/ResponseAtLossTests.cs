@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.HttpLogging;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -122,6 +123,30 @@ public sealed class ResponseAtLossTests
         }
     }
 
+    [Test]
+    public async Task Slow_abort_does_not_delay_the_cancellation_of_other_work()
+    {
+        using ManualResetEventSlim otherIsCancelled = new();
+        using CancellationTokenRegistration other = _monitor.QuorumLost.Register(otherIsCancelled.Set);
+        TaskCompletionSource<bool> aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using WebApplication app = await StartAsync(1, app => app.Use((context, next) =>
+        {
+            context.Features.Set<IHttpRequestLifetimeFeature>(
+                new Lifetime(() => aborted.TrySetResult(otherIsCancelled.Wait(Wait.Bound))));
+            return next(context);
+        }).UseRouting().UseEndpoints(routes => routes.MapGet("/", async (HttpContext context) =>
+        {
+            await context.Response.WriteAsync("first line");
+            _monitor.SetInquorate();
+            await aborted.Task;
+        }).RequireQuorum()));
+        using HttpClient client = ClientOf(app, 1);
+
+        _ = await AskAsync(client, "/");
+
+        Assert.That(await Wait.ForAsync(aborted.Task), "the other work was cancelled while the abort was under way");
+    }
+
     // The server would log it as an unhandled error.
     [Test]
     public async Task Error_of_an_aborted_endpoint_is_only_a_warning()
@@ -232,13 +257,19 @@ public sealed class ResponseAtLossTests
         Middleware.ResponseCaching => app.UseResponseCaching(),
         Middleware.HttpLogging => app.UseHttpLogging(),
 
-        // It also makes the body longer, as a middleware does that puts each answer into an envelope.
+        // These two also make the body longer, as a middleware does that puts each answer into an envelope.
         Middleware.MemoryBuffer => UseBuffer(
             app,
             static _ => new MemoryStream(),
             static (buffer, body) => body.WriteAsync((byte[])[.. buffer.ToArray(), .. "\n"u8]).AsTask()),
         Middleware.FileBuffer => UseBuffer(
-            app, static _ => new FileBufferingWriteStream(), static (buffer, body) => buffer.DrainBufferAsync(body)),
+            app,
+            static _ => new FileBufferingWriteStream(),
+            static async (buffer, body) =>
+            {
+                await buffer.DrainBufferAsync(body);
+                await body.WriteAsync("\n"u8.ToArray());
+            }),
         Middleware.HiddenBuffer => UseBuffer(
             app, static body => new BufferedStream(body), static (buffer, _) => buffer.FlushAsync()),
         _ => app,
@@ -340,6 +371,13 @@ public sealed class ResponseAtLossTests
                 port => port.Protocols = http == 1 ? HttpProtocols.Http1 : HttpProtocols.Http2));
             add?.Invoke(services);
         });
+
+    private sealed class Lifetime(Action abort) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => abort();
+    }
 
     private sealed class OrdersHub(TaskCompletionSource<CancellationToken> connected) : Hub
     {

@@ -89,6 +89,52 @@ public sealed class ServiceRegistrationTests
     }
 
     [Test]
+    public async Task Service_with_a_monitor_of_its_own_keeps_its_host_if_the_program_starts_it_again()
+    {
+        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        using FakeQuorumMonitor fake = new();
+        fake.SetQuorate();
+        using QuorateJob job = new(fake, new Work());
+        job.Work.End.SetResult();
+        using IHost host = Build(nodes, services => services.AddHostedService(_ => job));
+        await host.StartAsync();
+        await Wait.ForAsync(job.ExecuteTask!);
+        await job.StopAsync(CancellationToken.None);
+        job.Work = new Work();
+        await job.StartAsync(CancellationToken.None);
+        await Wait.ForAsync(job.Work.Started.Task);
+
+        fake.SetInquorate();
+
+        Assert.That(() => Wait.ForAsync(job.ExecuteTask!), Throws.InstanceOf<TimeoutException>());
+        Assert.That(IsStopping(host));
+    }
+
+    [Test]
+    public async Task Stop_of_one_service_with_slow_work_does_not_stop_a_healthy_host()
+    {
+        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        FakeLogCollector logs = new();
+        using IHost host = Build(nodes, services => services
+            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(logs)))
+            .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.Zero));
+        await host.StartAsync();
+        Work work = new();
+        using QuorateJob job = new(host.Services.GetRequiredService<IQuorumMonitor>(), work);
+        await job.StartAsync(CancellationToken.None);
+        await Wait.ForAsync(work.Started.Task);
+
+        Task stopping = job.StopAsync(CancellationToken.None);
+        await Wait.UntilAsync(
+            () => stopping.IsCompleted || logs.GetSnapshot().Any(static line => line.Id.Name == "StopWaitsForWork"),
+            "the end of the grace");
+        work.End.SetResult();
+        await Wait.ForAsync(stopping);
+
+        Assert.That((IsStopping(host), Environment.ExitCode), Is.EqualTo((false, 0)));
+    }
+
+    [Test]
     public async Task Planned_stop_waits_for_a_leader_that_takes_longer_than_its_grace(
         [Values] Registration registration)
     {
@@ -181,7 +227,9 @@ public sealed class ServiceRegistrationTests
     private sealed class QuorateJob(IQuorumMonitor monitor, Work work)
         : QuorateBackgroundService(monitor, new() { Grace = Grace })
     {
-        protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) => work.RunAsync();
+        public Work Work { get; set; } = work;
+
+        protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) => Work.RunAsync();
     }
 
     private sealed class LeaderJob(ILeaderElection election, Work work)
