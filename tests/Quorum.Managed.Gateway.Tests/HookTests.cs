@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Gateway.Tests;
@@ -63,6 +64,24 @@ public sealed class HookTests : SimulatedFixture
         await UntilAsync(".");
         string first = (await File.ReadAllLinesAsync(Told))[0];
         Assert.That(first == "quorate " || start.Elapsed > TimeSpan.FromSeconds(30), first);
+    }
+
+    [Test]
+    public async Task Command_runs_even_if_the_gateway_may_not_send_signals()
+    {
+        string filter = Path.Combine(Folder, "refuse_signals");
+        Requirement.Check(
+            NativeProgram.Compile(["gcc"], "refuse_signals.c", filter, out string? whyNot) is null ? whyNot : null,
+            Assert.Ignore,
+            Assert.Fail);
+        await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
+            [
+                filter, $"{Errno.EACCES}", GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint,
+                "--assurance", "live", "--on-change", $"echo $QUORUM_STATE >>{Told}",
+            ],
+            [],
+            keepOutput: true));
+        await UntilAsync("^quorate$");
     }
 
     // The shell is out of reach at first. A loss that is never told would leave the work running.
