@@ -2,7 +2,7 @@
 # corosync's transports. One pod on each corosync node shows that node's quorum to the cluster's tools:
 #   kubectl get pods -l app=quorum -o wide        READY 1/1: the node was quorate at its last report
 # A node that is also cut off from the API server cannot report the failure, so its pod stays ready until Kubernetes
-# misses the node.
+# marks the node as unreachable.
 # The probe is a readiness probe. A liveness probe would restart the pod, which cannot bring quorum back and adds load
 # where the cluster is in trouble.
 # hostUsers: false cannot be added: Kubernetes refuses that together with hostNetwork. A namespace with pod security
@@ -41,7 +41,7 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
-            # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+            # SELinux would block access to corosync, but does not confine spc_t. Not tried with SELinux.
             seLinuxOptions: {type: spc_t}
           readinessProbe:
             exec: {command: [/quorum, check, --timeout, 2s]}

@@ -1,5 +1,6 @@
-# A network of its own, and the directory of the socket files. Use it where pods may not use the host's
-# network. What the node needs for it is in sidecar-socket-directory.yaml, the rest in daemonset-host-network.yaml.
+# These pods have a network of their own, and mount the directory of corosync's socket files. Use this file where pods
+# may not use the host's network. sidecar-socket-directory.yaml says what the node needs for that, and
+# daemonset-host-network.yaml explains the rest.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -32,7 +33,7 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
-            # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+            # SELinux would block access to corosync, but does not confine spc_t. Not tried with SELinux.
             seLinuxOptions: {type: spc_t}
           env:
             - {name: QUORUM_ENDPOINT, value: "unix:/run/corosync-sockets/quorum"}
@@ -52,5 +53,5 @@ spec:
         - name: shm
           hostPath: {path: /dev/shm, type: Directory}
         - name: sockets
-          # /run where libqb is not Debian's.
+          # This is the folder of the sockets on Debian. On other systems, write /run.
           hostPath: {path: /tmp, type: Directory}

@@ -2,7 +2,7 @@
 # has no quorum, the probe fails and the pod loses its traffic. The application keeps running. To stop it too, make
 # quorum exec its first process, as samples/Container does. The rest is as in daemonset-host-network.yaml.
 # A node that is also cut off from the API server cannot report the failure, so its pod stays ready until Kubernetes
-# misses the node.
+# marks the node as unreachable.
 # Put this spec into the template of your Deployment: kubectl drain refuses a bare Pod. If the application has a port,
 # a new pod cannot start beside the old one on the host's network, so the Deployment needs
 #   strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
@@ -32,7 +32,7 @@ spec:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}
         seccompProfile: {type: RuntimeDefault}
-        # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+        # SELinux would block access to corosync, but does not confine spc_t. Not tried with SELinux.
         seLinuxOptions: {type: spc_t}
       # Readiness, never liveness: see daemonset-host-network.yaml.
       readinessProbe:

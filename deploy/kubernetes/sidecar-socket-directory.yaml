@@ -1,4 +1,4 @@
-# Beside an application: a network of its own, and the directory of the socket files. Use it for a pod that
+# A sidecar that reaches corosync through the directory of its socket files. Use this file for a pod that
 # must not share the host's network. It needs /etc/libqb/force-filesystem-sockets on the node and corosync's default
 # transport, qb_ipc_type: shm. Debian's corosync puts the sockets into /tmp and hides its /tmp from the host: the node
 # also needs PrivateTmp=no for corosync.service (docs/containers.md).
@@ -28,7 +28,7 @@ spec:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}
         seccompProfile: {type: RuntimeDefault}
-        # SELinux would keep the container from corosync. It does not confine this type. Not tried with SELinux.
+        # SELinux would block access to corosync, but does not confine spc_t. Not tried with SELinux.
         seLinuxOptions: {type: spc_t}
       env:
         - {name: QUORUM_ENDPOINT, value: "unix:/run/corosync-sockets/quorum"}
@@ -45,5 +45,5 @@ spec:
     - name: shm
       hostPath: {path: /dev/shm, type: Directory}
     - name: sockets
-      # /run where libqb is not Debian's.
+      # This is the folder of the sockets on Debian. On other systems, write /run.
       hostPath: {path: /tmp, type: Directory}
