@@ -21,9 +21,10 @@ internal static class LeadersCommand
         return command;
     }
 
-    // An option that does not exist would be taken for an election. A name that begins with a hyphen follows "--".
+    // An option that does not exist would be taken for an election. A name that looks like one follows "--".
     private static string? Checked(ParseResult result, Argument<string?> name) =>
-        result.GetValue(name) is ['-', ..] word && result.Tokens.All(static one => one.Type != TokenType.DoubleDash)
+        result.GetValue(name) is ['-', '-', ..] word
+        && result.Tokens.All(static one => one.Type != TokenType.DoubleDash)
             ? throw new UsageException(UsageProblem.Unknown(word, "option of leaders", result.CommandResult.Command))
             : result.GetValue(name);
 

@@ -139,35 +139,35 @@ internal sealed class LeaderList(
             LeaderInfo? leader = null;
             using HeardNotices heard = new(name, self, time, now => leader = now, static () => { });
             heard.SetNodes(nodes);
-            LeaderKey? key = keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name));
 
             // A busy process that leads many elections answers them one by one. So the wait is only over when no leader
             // at all has answered for the whole timeout.
             TimeSpan left = AnswerTimeout;
-            while (key is null && left.TotalMilliseconds >= 1)
+            while (left.TotalMilliseconds >= 1)
             {
                 if (await HearAsync(board, heard, _ => leader is not null, left, cancellationToken)
                     .ConfigureAwait(false))
                 {
                     Volatile.Write(ref _answeredAt, time.GetTimestamp());
-                    break;
+                    return leader;
                 }
 
                 left = AnswerTimeout - time.GetElapsedTime(Volatile.Read(ref _answeredAt));
             }
 
-            // Silence proves nothing if corosync or this process has stalled. So this sends a message that names no
-            // leader, and reads until it has come back. By then all earlier notices have arrived.
+            if (keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name)) is { } key)
+            {
+                // Pacemaker has chosen this node, where the program that will lead has not started yet.
+                Notice chosen = new(LeaderSource.Pacemaker, key.Token, key.Since, null);
+                heard.Read(new CpgMessage(self, Notice.ToBytes(chosen)));
+                return leader;
+            }
+
+            // Silence means nothing if corosync delivers no messages. To find that out, this sends a message that names
+            // no leader, and reads until it has come back.
             await board.SendAsync(Notice.ToBytes(null), cancellationToken).ConfigureAwait(false);
             bool isBack = await HearAsync(board, heard, IsOwn, options.RequestTimeout, cancellationToken)
                 .ConfigureAwait(false);
-            if (key is not null)
-            {
-                // Pacemaker has chosen this node, where the program that will lead may not have started yet.
-                Notice chosen = new(LeaderSource.Pacemaker, key.Token, key.Since, null);
-                heard.Read(new CpgMessage(self, Notice.ToBytes(chosen)));
-            }
-
             return leader is not null || isBack ? leader : throw new QuorumException(
                 CorosyncError.TryAgain,
                 Errno.ETIMEDOUT,

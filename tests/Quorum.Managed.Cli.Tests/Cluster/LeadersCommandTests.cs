@@ -95,9 +95,9 @@ public sealed class LeadersCommandTests
     }
 
     [TestCase("--jsn", 64)]
-    [TestCase("-j", 64)]
-    [TestCase("-- -j", 1)]
-    public async Task Word_with_a_hyphen_is_a_name_only_after_two_hyphens(string words, int code)
+    [TestCase("-j", 1)]
+    [TestCase("-- --jsn", 1)]
+    public async Task Unknown_option_is_wrong_usage_and_no_name(string words, int code)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         CommandRun run = await CommandRun.InvokeAsync(

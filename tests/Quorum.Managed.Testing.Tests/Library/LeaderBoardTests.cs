@@ -140,6 +140,20 @@ public sealed class LeaderBoardTests : SimulatorFixture
     }
 
     [Test]
+    public async Task List_of_leaders_has_the_value_of_the_leader_that_Pacemaker_has_chosen_on_this_node()
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), CmapValue.Of("version=1 token=7 since=1"));
+        await using CpgConnection leader = await JoinAsync(1, ElectionGroups.Board(Name));
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+        Task<IReadOnlyDictionary<string, LeaderInfo?>> answer = list.AskAsync([Name], default);
+        await Wait.ForAsync(Task.WhenAny(answer, TimerAsync(1)));
+
+        await leader.SendAsync(Notice.ToBytes(new(LeaderSource.Pacemaker, 7, DateTimeOffset.UnixEpoch, "10.0.0.1")));
+
+        Assert.That((await Wait.ForAsync(answer))[Name]?.Value, Is.EqualTo("10.0.0.1"));
+    }
+
+    [Test]
     public async Task List_of_leaders_waits_for_as_long_as_other_leaders_keep_answering()
     {
         byte[] notice = Notice.ToBytes(new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null));
