@@ -267,8 +267,8 @@ public sealed class ResponseAtLossTests
             static _ => new FileBufferingWriteStream(),
             static async (buffer, body) =>
             {
-                await buffer.DrainBufferAsync(body);
                 await body.WriteAsync("\n"u8.ToArray());
+                await buffer.DrainBufferAsync(body);
             }),
         Middleware.HiddenBuffer => UseBuffer(
             app, static body => new BufferedStream(body), static (buffer, _) => buffer.FlushAsync()),

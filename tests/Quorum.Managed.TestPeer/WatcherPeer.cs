@@ -21,7 +21,8 @@ internal static class WatcherPeer
         // At the limit the runtime can neither load an assembly nor start a thread. So the first round has no limit,
         // and the threads for timers and for the pool are started beforehand.
         _ = ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1);
-        Task.Delay(1).Wait();
+        using CancellationTokenSource firstTimer = new(TimeSpan.FromMilliseconds(1));
+        _ = firstTimer.Token.WaitHandle.WaitOne(Wait.Bound);
         using PausedFinalizers paused = new();
         foreach (int? free in (int?[])[null, 0, 1, 2])
         {
