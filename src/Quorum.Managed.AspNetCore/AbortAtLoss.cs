@@ -5,10 +5,9 @@ namespace Quorum.Managed.AspNetCore;
 
 // Aborts a request as soon as its response has begun and quorum is lost, in either order. Cancelling RequestAborted is
 // not enough: a WebSocket or a hub does not look at that token, and ends only with its connection.
+#pragma warning disable CA2002 // It locks itself, because a separate lock would cost each request an allocation.
 internal sealed class AbortAtLoss : IDisposable
 {
-    private readonly Lock _lock = new();
-
     // The loss comes on another thread, and HttpContext is not thread-safe. The server's Abort is.
     private readonly IHttpRequestLifetimeFeature _request;
     private readonly CancellationToken _lost;
@@ -32,7 +31,7 @@ internal sealed class AbortAtLoss : IDisposable
     public void Dispose()
     {
         _registration.Dispose();
-        lock (_lock)
+        lock (this)
         {
             _isDisposed = true;
         }
@@ -44,7 +43,7 @@ internal sealed class AbortAtLoss : IDisposable
 
     private Task OnStarting()
     {
-        lock (_lock)
+        lock (this)
         {
             _hasBegun = true;
         }
@@ -55,7 +54,7 @@ internal sealed class AbortAtLoss : IDisposable
 
     private void AbortIfDue()
     {
-        lock (_lock)
+        lock (this)
         {
             if (_hasBegun && _lost.IsCancellationRequested && !_isDisposed && !_hasAborted)
             {
