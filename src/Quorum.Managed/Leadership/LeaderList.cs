@@ -1,4 +1,3 @@
-using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -13,6 +12,7 @@ internal sealed class LeaderList(
     TimeProvider time)
 {
     // A leader answers a process that joins its board within milliseconds, unless the ring changes.
+    private static readonly TimeSpan UsualAnswerTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
     // When the leader of any election has last answered.
@@ -90,93 +90,53 @@ internal sealed class LeaderList(
         return leaders;
     }
 
-    // Gives each notification to heard. False if the time is over before isLast has accepted one.
-    private async Task<bool> HearAsync(
-        CpgConnection board,
-        HeardNotices heard,
-        Predicate<CpgNotification> isLast,
-        TimeSpan timeout,
-        CancellationToken cancellationToken)
-    {
-        using CancellationTokenSource late = new(timeout, time);
-        using CancellationTokenSource end =
-            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, late.Token);
-        try
-        {
-            await foreach (CpgNotification notification in
-                board.ReadNotificationsAsync(end.Token).ConfigureAwait(false))
-            {
-                if (notification is CpgMessage message)
-                {
-                    heard.Read(message);
-                }
-                else if (notification is CpgGroupChanged change)
-                {
-                    heard.Forget(change.Left);
-                }
-
-                if (isLast(notification))
-                {
-                    return true;
-                }
-            }
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The time is over.
-        }
-
-        return false;
-    }
-
     // Disposes the connection.
     private async Task<LeaderInfo?> LeaderOfAsync(string name, CpgConnection board, CancellationToken cancellationToken)
     {
         await using (board.ConfigureAwait(false))
         {
             await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
-            CpgMember self = board.Self!.Value;
-            LeaderInfo? leader = null;
-            using HeardNotices heard = new(name, self, time, now => leader = now, static () => { });
-            heard.SetNodes(nodes);
-
-            // A busy process that leads many elections answers them one by one. So the wait is only over when no leader
-            // at all has answered for the whole timeout.
-            TimeSpan left = AnswerTimeout;
-            while (left.TotalMilliseconds >= 1)
-            {
-                if (await HearAsync(board, heard, _ => leader is not null, left, cancellationToken)
-                    .ConfigureAwait(false))
-                {
-                    Volatile.Write(ref _answeredAt, time.GetTimestamp());
-                    return leader;
-                }
-
-                left = AnswerTimeout - time.GetElapsedTime(Volatile.Read(ref _answeredAt));
-            }
-
+            using LeaderQuestion question = new(name, board, nodes, time, cancellationToken);
             if (keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name)) is { } key)
             {
-                // Pacemaker has chosen this node, where the program that will lead has not started yet.
-                Notice chosen = new(LeaderSource.Pacemaker, key.Token, key.Since, null);
-                heard.Read(new CpgMessage(self, Notice.ToBytes(chosen)));
-                return leader;
+                bool hasProcesses = groups.Contains(ElectionGroups.Board(name), StringComparer.Ordinal);
+                if (!hasProcesses || !await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
+                {
+                    // Pacemaker has chosen this node, where the program that will lead has not started yet.
+                    question.NameThisNode(key);
+                }
+            }
+            else if (!await WaitForLeaderAsync(question, UsualAnswerTime).ConfigureAwait(false))
+            {
+                // Silence means nothing while corosync delivers no messages. So the leader's time to answer lies
+                // between two probes. The first one also shows that corosync has sent this join to the other nodes.
+                await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
+                if (!await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
+                {
+                    await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
+                }
             }
 
-            // Silence means nothing if corosync delivers no messages. To find that out, this sends a message that names
-            // no leader, and reads until it has come back.
-            await board.SendAsync(Notice.ToBytes(null), cancellationToken).ConfigureAwait(false);
-            bool isBack = await HearAsync(board, heard, IsOwn, options.RequestTimeout, cancellationToken)
-                .ConfigureAwait(false);
-            return leader is not null || isBack ? leader : throw new QuorumException(
-                CorosyncError.TryAgain,
-                Errno.ETIMEDOUT,
-                IpcStage.Request,
-                $"Who leads '{name}' is not known: corosync has delivered no message for "
-                + $"{Durations.Format(options.RequestTimeout)}. It may be forming a ring, stopped or overloaded.");
-
-            bool IsOwn(CpgNotification notification) => notification is CpgMessage { Sender: var sender }
-                && sender.NodeId == self.NodeId && sender.ProcessId == self.ProcessId;
+            return question.Leader;
         }
+    }
+
+    // Returns whether a leader has answered. A busy process that leads many elections answers them one by one. So the
+    // wait is only over when no leader at all has answered for the whole timeout.
+    private async Task<bool> WaitForLeaderAsync(LeaderQuestion question, TimeSpan timeout)
+    {
+        TimeSpan left = timeout;
+        while (left.TotalMilliseconds >= 1)
+        {
+            if (question.Leader is not null || await question.ListenAsync(left).ConfigureAwait(false))
+            {
+                Volatile.Write(ref _answeredAt, time.GetTimestamp());
+                return true;
+            }
+
+            left = timeout - time.GetElapsedTime(Volatile.Read(ref _answeredAt));
+        }
+
+        return false;
     }
 }

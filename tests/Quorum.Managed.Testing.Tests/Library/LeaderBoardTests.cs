@@ -153,6 +153,33 @@ public sealed class LeaderBoardTests : SimulatorFixture
         Assert.That((await Wait.ForAsync(answer))[Name]?.Value, Is.EqualTo("10.0.0.1"));
     }
 
+    // The clock of this test does not advance.
+    [Test]
+    public async Task List_of_leaders_names_the_node_that_Pacemaker_has_chosen_at_once_if_no_program_runs()
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), CmapValue.Of("version=1 token=7 since=1"));
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+
+        Assert.That((await Wait.ForAsync(list.AskAsync([Name], default)))[Name]?.IsThisNode, Is.True);
+    }
+
+    // After a stall of another node, the list's own message comes back before the leader can answer the join.
+    [Test]
+    public async Task List_of_leaders_names_a_leader_that_answers_only_after_a_stall_of_the_ring()
+    {
+        await using CpgConnection leader = await JoinAsync(2, ElectionGroups.Board(Name));
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+        Task<IReadOnlyDictionary<string, LeaderInfo?>> answer = list.AskAsync([Name], default);
+        await TimerAsync(0.1);
+        Time.Advance(TimeSpan.FromSeconds(3));
+        await Wait.ForAsync(leader.ReadNotificationsAsync().AnyAsync(static one => one is CpgMessage).AsTask());
+        await Wait.ForAsync(Task.WhenAny(answer, TimerAsync(1)));
+
+        await leader.SendAsync(Notice.ToBytes(new(LeaderSource.Election, 7, DateTimeOffset.UnixEpoch, null)));
+
+        Assert.That((await Wait.ForAsync(answer))[Name], Is.Not.Null);
+    }
+
     [Test]
     public async Task List_of_leaders_waits_for_as_long_as_other_leaders_keep_answering()
     {
@@ -161,6 +188,8 @@ public sealed class LeaderBoardTests : SimulatorFixture
         await using CpgConnection quick = await JoinAsync(2, ElectionGroups.Board("quick"));
         LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
         Task<IReadOnlyDictionary<string, LeaderInfo?>> slowAnswer = list.AskAsync(["slow"], default);
+        await TimerAsync(0.1);
+        Time.Advance(TimeSpan.FromSeconds(0.1));
         await TimerAsync(1);
         Time.Advance(TimeSpan.FromSeconds(0.5));
 

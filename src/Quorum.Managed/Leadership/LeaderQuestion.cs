@@ -1,0 +1,94 @@
+using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// Reads the board of one election for LeaderList, on a connection that has just joined it. A leader answers each join.
+internal sealed class LeaderQuestion : IDisposable
+{
+    private readonly string _name;
+    private readonly CpgConnection _board;
+    private readonly CpgMember _self;
+    private readonly TimeProvider _time;
+    private readonly CancellationToken _cancellationToken;
+    private readonly HeardNotices _heard;
+
+    public LeaderQuestion(
+        string name,
+        CpgConnection board,
+        IReadOnlyDictionary<NodeId, ConfiguredNode> nodes,
+        TimeProvider time,
+        CancellationToken cancellationToken)
+    {
+        _name = name;
+        _board = board;
+        _self = board.Self!.Value;
+        _time = time;
+        _cancellationToken = cancellationToken;
+        _heard = new(name, _self, time, leader => Leader = leader, static () => { });
+        _heard.SetNodes(nodes);
+    }
+
+    // Null until a leader has answered.
+    public LeaderInfo? Leader { get; private set; }
+
+    public void NameThisNode(LeaderKey key) => _heard.Read(
+        new CpgMessage(_self, Notice.ToBytes(new Notice(LeaderSource.Pacemaker, key.Token, key.Since, null))));
+
+    // Returns false if no leader answers in this time.
+    public Task<bool> ListenAsync(TimeSpan timeout) => ReadUntilAsync(_ => Leader is not null, timeout);
+
+    // Sends a message that names no leader, and reads until it has come back or a leader has answered.
+    public async Task ProbeAsync(TimeSpan timeout)
+    {
+        await _board.SendAsync(Notice.ToBytes(null), _cancellationToken).ConfigureAwait(false);
+        if (!await ReadUntilAsync(last => Leader is not null || IsOwn(last), timeout).ConfigureAwait(false))
+        {
+            throw new QuorumException(
+                CorosyncError.TryAgain,
+                Errno.ETIMEDOUT,
+                IpcStage.Request,
+                $"Who leads '{_name}' is not known: corosync has delivered no message for "
+                + $"{Durations.Format(timeout)}. It may be forming a ring, stopped or overloaded.");
+        }
+    }
+
+    public void Dispose() => _heard.Dispose();
+
+    private bool IsOwn(CpgNotification notification) => notification is CpgMessage { Sender: var sender }
+        && sender.NodeId == _self.NodeId && sender.ProcessId == _self.ProcessId;
+
+    // Returns false if the time is over before isLast has accepted a notification.
+    private async Task<bool> ReadUntilAsync(Predicate<CpgNotification> isLast, TimeSpan timeout)
+    {
+        using CancellationTokenSource late = new(timeout, _time);
+        using CancellationTokenSource end =
+            CancellationTokenSource.CreateLinkedTokenSource(_cancellationToken, late.Token);
+        try
+        {
+            await foreach (CpgNotification notification in
+                _board.ReadNotificationsAsync(end.Token).ConfigureAwait(false))
+            {
+                if (notification is CpgMessage message)
+                {
+                    _heard.Read(message);
+                }
+                else if (notification is CpgGroupChanged change)
+                {
+                    _heard.Forget(change.Left);
+                }
+
+                if (isLast(notification))
+                {
+                    return true;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!_cancellationToken.IsCancellationRequested)
+        {
+            // The time is over.
+        }
+
+        return false;
+    }
+}
