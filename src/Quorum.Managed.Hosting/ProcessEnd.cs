@@ -6,9 +6,9 @@ namespace Quorum.Managed.Hosting;
 // process. To stop the host is not enough: a foreground thread, a Dispose that waits for the work, or another service
 // that is slow to stop would keep the process alive. Needs no thread of the pool, because the work may block them all.
 //
-// The work is too late while its quorum or its term is lost or about to end. It is also too late when the host is
-// stopping and its ShutdownTimeout has passed, because the process would otherwise keep its term forever. A program
-// that stops only one service on a healthy cluster must not lose its process for that.
+// The work is too late while its quorum or its term is lost or about to end. It is also too late when the host's
+// ShutdownTimeout has passed, because the process would otherwise keep its term forever. If the host has not started
+// the service, that timeout applies only while the host is stopping.
 internal sealed class ProcessEnd
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -19,18 +19,20 @@ internal sealed class ProcessEnd
     private readonly IActingPeriod _period;
     private readonly TimeSpan _exitDelay;
     private readonly string _reason;
+    private readonly bool _isHosted;
     private readonly CancellationToken _hostStopping;
     private readonly Moment? _shutdownEnds;
     private readonly IExpiryTimer _timer;
     private Moment? _tooLateSince;
 
-    // Begins to watch.
-    public ProcessEnd(PeriodWork work, IActingPeriod period, ServiceHost host, string reason)
+    // Begins to watch. isHosted: whether the host has started the service.
+    public ProcessEnd(PeriodWork work, IActingPeriod period, ServiceHost host, bool isHosted, string reason)
     {
         _work = work;
         _period = period;
         _reason = reason;
         _exitDelay = period.IsSimulated ? Timeout.InfiniteTimeSpan : host.ExitDelayOf(work);
+        _isHosted = isHosted;
         _hostStopping = host.Lifetime?.ApplicationStopping ?? CancellationToken.None;
         TimeSpan shutdown = host.Options.ShutdownTimeout;
         _shutdownEnds = shutdown == Timeout.InfiniteTimeSpan ? null : work.Time.Now() - work.Grace + shutdown;
@@ -45,7 +47,7 @@ internal sealed class ProcessEnd
     {
         Moment now = _work.Time.Now();
         bool isTooLate = _work.RenewAndCheckEnding(_period)
-            || (_hostStopping.IsCancellationRequested && now >= _shutdownEnds);
+            || ((_isHosted || _hostStopping.IsCancellationRequested) && now >= _shutdownEnds);
         Moment? tooLateSince;
         lock (_lock)
         {

@@ -110,8 +110,29 @@ public sealed class ServiceRegistrationTests
         Assert.That(IsStopping(host));
     }
 
+    // Otherwise the process would keep its term forever, and no other node could lead.
     [Test]
-    public async Task Stop_of_one_service_with_slow_work_does_not_stop_a_healthy_host()
+    public async Task Stop_of_one_hosted_leader_that_hangs_stops_the_host_after_its_shutdown_timeout()
+    {
+        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        await using FakeLeaderElection election = new();
+        election.Lead();
+        Work work = new();
+        using IHost host = Build(nodes, services => services
+            .AddHostedService(_ => new LeaderJob(election, work))
+            .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.Zero));
+        await host.StartAsync();
+        await Wait.ForAsync(work.Started.Task);
+        LeaderJob job = host.Services.GetServices<IHostedService>().OfType<LeaderJob>().Single();
+
+        await Wait.ForAsync(job.StopAsync(CancellationToken.None));
+
+        Assert.That((IsStopping(host), Environment.ExitCode), Is.EqualTo((true, 1)));
+        work.End.SetResult();
+    }
+
+    [Test]
+    public async Task Stop_of_a_slow_service_that_the_program_has_started_does_not_stop_a_healthy_host()
     {
         await using SimulatorGroup nodes = SimulatorGroup.Start(3);
         FakeLogCollector logs = new();
