@@ -41,6 +41,23 @@ public class AbortTests : RawDaemonFixture
         }
     }
 
+    // A program reconnects after IpcClosedException, and must not do that after its own Dispose.
+    [Test]
+    public void Calls_after_Dispose_throw_ObjectDisposedException_even_if_the_connection_had_ended()
+    {
+        (IpcConnection connection, RawPeer peer) = Connect();
+        using (peer)
+        {
+            InvalidDataException cause = new("no event looks like this");
+            _ = connection.Abort(IpcStage.Event, cause);
+            connection.Dispose();
+
+            Assert.Throws<ObjectDisposedException>(() => connection.Request(RawPeer.Request(0), new byte[64], Long));
+            Assert.Throws<ObjectDisposedException>(() => connection.TryReadEvent(new byte[64]));
+            Assert.Throws<ObjectDisposedException>(() => connection.Abort(IpcStage.Event, cause));
+        }
+    }
+
     [Test]
     [Category(Lane.Slow)]
     public void Abort_ends_a_caller_that_reads_events([Values] bool async)

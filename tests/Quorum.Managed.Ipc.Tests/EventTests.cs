@@ -144,6 +144,23 @@ public class EventTests(IpcConnectionType transport) : RawDaemonFixture(transpor
     }
 
     [Test]
+    public void WaitForEvent_is_false_if_no_event_comes([Values] bool afterNoise)
+    {
+        (IpcConnection connection, RawPeer peer) = Connect();
+        using (connection)
+        using (peer)
+        {
+            if (afterNoise)
+            {
+                peer.Send(new byte[1]);
+            }
+
+            Assert.That(connection.TryReadEvent(_buffer), Is.EqualTo(-1));
+            Assert.That(connection.WaitForEvent(TimeSpan.FromMilliseconds(1)), Is.False);
+        }
+    }
+
+    [Test]
     public void Poll_handle_is_readable_exactly_while_an_event_can_be_read()
     {
         (IpcConnection connection, RawPeer peer) = Connect();
@@ -201,7 +218,7 @@ public class EventTests(IpcConnectionType transport) : RawDaemonFixture(transpor
                 Assert.That(_buffer.AsSpan(0, size).ToArray(), Is.EqualTo(message));
             }
 
-            Assert.That(peer.SendEvent(new byte[4673]));
+            Assert.That(peer.SendEvent(RawPeer.Response(id: 1, size: 4673, error: 1)));
             Assert.That(connection.WaitForEvent(Long));
             IpcClosedException e = Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(_buffer))!;
             Assert.That(e.Errno, Is.EqualTo(Errno.EBADMSG));

@@ -29,6 +29,22 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
     }
 
     [Test]
+    public async Task The_time_for_an_answer_begins_when_the_daemon_takes_the_request()
+    {
+        using CancellationTokenSource cancel = new();
+        Task<int> first = Connection.RequestAsync(Ask, new byte[64], Long, cancel.Token).AsTask();
+        await cancel.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
+
+        // Each of these calls times out, and leaves the connection open.
+        Connection.Requests.AnswerTimeout = TimeSpan.Zero;
+        Assert.Throws<IpcException>(() => Connection.Request(Ask, new byte[64], Short / 4));
+        Connection.Requests.AnswerTimeout = Long;
+        _ = Peer.ReadRequest();
+        Assert.Throws<IpcException>(() => Connection.Request(Ask, new byte[64], Short / 4));
+    }
+
+    [Test]
     [Category(Lane.Slow)]
     public async Task A_daemon_that_takes_no_request_may_stand_still_for_longer([Values] bool async)
     {

@@ -154,6 +154,28 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
+    public void ConnectAsync_with_a_cancelled_token_does_not_look_for_the_daemon()
+    {
+        IpcConnectionOptions nowhere = Options with { Addresses = [IpcAddress.Abstract(Daemon.Name + "-absent")] };
+        Assert.CatchAsync<OperationCanceledException>(
+            () => IpcConnection.ConnectAsync(nowhere, new CancellationToken(canceled: true)).AsTask());
+    }
+
+    [Test]
+    public void Connect_needs_no_thread_of_the_pool()
+    {
+        using BlockedPool blocked = new();
+        Task connecting = OwnThread.RunUntilAsleep(() =>
+        {
+            using IpcConnection connection = IpcConnection.Connect(Options);
+            return connection.ConnectionType;
+        });
+        using RawPeer peer = Daemon.Accept();
+        Accept(peer);
+        Assert.That(((IAsyncResult)connecting).AsyncWaitHandle.WaitOne(Long) && connecting.IsCompletedSuccessfully);
+    }
+
+    [Test]
     public void Connect_to_a_full_backlog_waits_and_then_times_out()
     {
         using RawDaemon busy = new(backlog: 0);

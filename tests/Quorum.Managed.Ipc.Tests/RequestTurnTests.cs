@@ -82,6 +82,64 @@ public class RequestTurnTests(IpcConnectionType transport) : RequestFixture(tran
         Assert.That(first.IsCompletedSuccessfully && second.IsCompletedSuccessfully);
     }
 
+    // Without the pool, it is the blocking caller that works on the awaited request.
+    [Test]
+    public void A_caller_that_blocks_keeps_its_own_limit_while_it_works_on_an_awaited_request()
+    {
+        using BlockedPool blocked = new();
+        ValueTask<int> awaited = Connection.RequestAsync(Ask, new byte[64], Long);
+
+        IpcException e = Assert.Throws<IpcException>(
+            () => Connection.Request(Ask, new byte[64], TimeSpan.FromMilliseconds(20)))!;
+
+        Assert.That((e.Errno, awaited.IsCompleted), Is.EqualTo((Errno.ETIMEDOUT, false)));
+    }
+
+    [Test]
+    public void An_awaited_request_can_be_cancelled_while_a_caller_that_blocks_works_on_an_earlier_one()
+    {
+        using BlockedPool blocked = new();
+        using CancellationTokenSource cancel = new();
+        ValueTask<int> first = Connection.RequestAsync(Ask, new byte[64], Timeout.InfiniteTimeSpan);
+        ValueTask<int> second = Connection.RequestAsync(Ask, new byte[64], Timeout.InfiniteTimeSpan, cancel.Token);
+        Task<int> third = StartUntilItWaits(async: false, Timeout.InfiniteTimeSpan, out _);
+
+        cancel.Cancel();
+
+        Wait.Until(() => second.IsCanceled, "the end of the cancelled request");
+        for (int i = 0; i < 2; i++)
+        {
+            _ = Peer.ReadRequest();
+            Peer.Respond(RawPeer.QuorateResponse(true));
+        }
+
+        Assert.That(((IAsyncResult)third).AsyncWaitHandle.WaitOne(Long) && first.IsCompletedSuccessfully);
+    }
+
+    // Long requests borrow their memory. If two of them got the same memory, the daemon would get the wrong question.
+    [Test]
+    public async Task Long_requests_that_wait_together_keep_their_own_bytes_after_earlier_calls()
+    {
+        foreach (byte[] earlier in (byte[][])[RawPeer.Request(1, 3000), Ask, Ask])
+        {
+            Peer.Respond(RawPeer.QuorateResponse(true));
+            _ = Connection.Request(earlier, new byte[64], Long);
+            _ = Peer.ReadRequest();
+        }
+
+        Peer.FlowControl = 2;
+        byte[][] requests = [.. Enumerable.Range(2, 3).Select(static id => RawPeer.Request(id, 3000))];
+        Task<int>[] asking = [.. requests.Select(one => Connection.RequestAsync(one, new byte[64], Long).AsTask())];
+        Peer.FlowControl = 0;
+        foreach (byte[] request in requests)
+        {
+            Assert.That(Peer.ReadRequest(), Is.EqualTo(request));
+            Peer.Respond(RawPeer.QuorateResponse(true));
+        }
+
+        await Wait.ForAsync(Task.WhenAll(asking));
+    }
+
     [Test]
     public async Task A_caller_that_awaits_is_not_starved_by_callers_that_block()
     {

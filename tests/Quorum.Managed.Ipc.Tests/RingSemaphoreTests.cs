@@ -29,6 +29,20 @@ public unsafe class RingSemaphoreTests
         Assert.That(TryWait(memory.SemaphoreAddress), Is.EqualTo(-1));
     }
 
+    // A wait leaves a mark in musl's value, which must not count as a message.
+    [Test]
+    public void Wait_that_times_out_with_musl_leaves_no_waiter_and_nothing_to_take([Values] bool isOld)
+    {
+        using MemoryRing memory = new(64, new(isOld ? SemaphoreKind.MuslNegative : SemaphoreKind.MuslBit));
+        RingSemaphore ours = memory.Ring.Semaphore;
+        ours.WaitOnce(TimeSpan.FromMilliseconds(1));
+        Assert.That(((uint*)memory.SemaphoreAddress)[1], Is.Zero, "waiters");
+        Assert.That(ours.TryTake(), Is.False);
+
+        ours.Post();
+        Assert.That((ours.TryTake(), ours.TryTake()), Is.EqualTo((true, false)));
+    }
+
     [Test]
     public void Layout_word_of_a_shared_semaphore_is_the_mark_of_glibc()
     {

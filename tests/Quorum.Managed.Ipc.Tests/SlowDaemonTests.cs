@@ -25,6 +25,32 @@ public sealed class SlowDaemonTests
         Assert.That(Ask(channel).IsCompletedSuccessfully);
     }
 
+    // A thread of the pool leaves the request after each look if other work waits.
+    [Test]
+    public async Task Late_answer_arrives_although_the_pool_always_has_other_work()
+    {
+        CountingTransport transport = new() { LooksUntilAnswer = 10 };
+        using ConnectionLifetime lifetime = new(transport);
+        RequestChannel channel = new(transport, lifetime, maxMessageSize: 64);
+        using CancellationTokenSource stop = new();
+        Task[] others = [.. Enumerable.Range(0, 1000).Select(_ => Task.Run(async () =>
+        {
+            while (!stop.IsCancellationRequested)
+            {
+                await Task.Yield();
+            }
+        }))];
+        try
+        {
+            Assert.That(await Wait.ForAsync(Ask(channel)), Is.EqualTo(1));
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await Task.WhenAll(others);
+        }
+    }
+
     private static BytesExchange CreateRequest() => BytesExchange.Create(
         [1], 1, new(Deadline.Never, Timeout.InfiniteTimeSpan, IpcAddress.Abstract("slow")));
 

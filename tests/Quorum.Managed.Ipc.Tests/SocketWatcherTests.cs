@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorum.Managed.Ipc.Interop;
 using Quorum.Managed.TestSupport;
 
@@ -43,6 +44,23 @@ public sealed class SocketWatcherTests
         Assert.That(before.IsCompleted || after.IsCompleted, Is.False);
         Assert.That(SocketCalls.Send(socket, [1]), Is.EqualTo(1));
         await Wait.ForAsync(Task.WhenAll(before, after));
+    }
+
+    // A service waits again and again with the token of its whole lifetime.
+    [Test]
+    public void A_token_keeps_nothing_of_a_blocking_wait_that_has_ended()
+    {
+        using CancellationTokenSource lifetime = new();
+        WeakReference pipe = UseOnce(lifetime.Token);
+        GC.Collect();
+        Assert.That(pipe.IsAlive, Is.False);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference UseOnce(CancellationToken cancellationToken)
+        {
+            using CancelPipe used = CancelPipe.TryCreate(cancellationToken)!;
+            return new WeakReference(used.Handle);
+        }
     }
 
     [Test]

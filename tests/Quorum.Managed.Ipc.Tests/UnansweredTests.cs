@@ -62,6 +62,30 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
     }
 
     [Test]
+    public void Nothing_is_sent_with_a_token_that_is_already_cancelled([Values] bool async)
+    {
+        Assert.CatchAsync<OperationCanceledException>(
+            () => Start(async, Both, Long, cancellationToken: new CancellationToken(canceled: true)));
+        Assert.That(Peer.HasRequest, Is.False);
+    }
+
+    [Test]
+    public async Task Messages_that_do_not_fit_into_the_ring_wait_and_arrive_whole()
+    {
+        byte[] first = RawPeer.Request(1, 40_000);
+        byte[] second = RawPeer.Request(2, 40_000);
+
+        // The daemon answers the first request, but does not take it yet.
+        Peer.Respond(RawPeer.QuorateResponse(quorate: true));
+        _ = Connection.Request(first, new byte[64], Long);
+        Task sending = Start(async: true, [.. second, .. Ask], Long);
+
+        Assert.That(Peer.ReadRequest().SequenceEqual(first));
+        await Wait.ForAsync(sending);
+        Assert.That(Peer.ReadRequest().SequenceEqual(second));
+    }
+
+    [Test]
     public async Task Nothing_is_sent_when_the_time_passes([Values] bool async)
     {
         Peer.FlowControl = 2;

@@ -23,6 +23,8 @@ public sealed partial class BlockedErrorTests : ErrorTableFixture
 
     private static uint BindCall => IsX64 ? 49u : 200u;
 
+    private static uint StatxCall => IsX64 ? 332u : 291u;
+
     [SetUp]
     public void MakeDirectory()
     {
@@ -107,6 +109,37 @@ public sealed partial class BlockedErrorTests : ErrorTableFixture
         IpcException error = Assert.Throws<IpcException>(
             () => OtherUser.Run(Nobody, Nobody, [], () => IpcConnection.Connect(options)))!;
         Assert.That(error.Remedy, Does.StartWith("Check the permissions").And.Not.Contain("SELinux"));
+    }
+
+    // Another user's listener could name root's files, and a client that is root would write into them.
+    [Test]
+    public void Root_that_cannot_see_the_owner_of_a_file_refuses_the_files_of_another_users_listener()
+    {
+        using RawDaemon daemon = OtherUser.Run(Nobody, Nobody, [], static () => new RawDaemon());
+        IpcException error = Assert.Throws<IpcException>(() => ConnectWithoutStatx(daemon).Dispose())!;
+        Assert.That(error.Message, Does.Contain("a seccomp filter hides its owner"));
+    }
+
+    [Test]
+    public void Root_that_cannot_see_the_owner_of_a_file_accepts_the_files_of_roots_listener()
+    {
+        using RawDaemon daemon = new();
+        using IpcConnection connection = ConnectWithoutStatx(daemon);
+        Assert.That(connection.Peer.UserId, Is.Zero);
+    }
+
+    private static IpcConnection ConnectWithoutStatx(RawDaemon daemon)
+    {
+        IpcConnectionOptions options = new()
+        {
+            Addresses = [IpcAddress.Abstract(daemon.Name)],
+            AdditionalTrustedUids = [Nobody],
+            ConnectTimeout = Wait.Bound,
+        };
+        (IpcConnection connection, _) = daemon.Connect(
+            () => Refusing(StatxCall, Errno.EPERM, () => IpcConnection.Connect(options)),
+            static peer => peer.AcceptSharedMemory());
+        return connection;
     }
 
     private static void AssertBlocked(Exception error) => Assert.That(
