@@ -106,7 +106,7 @@ public class RequestTurnTests(IpcConnectionType transport) : RequestFixture(tran
 
         cancel.Cancel();
 
-        Assert.That(SpinWait.SpinUntil(() => second.IsCanceled, Long), "the cancelled request has ended");
+        Wait.Until(() => second.IsCanceled, "the end of the cancelled request");
         for (int i = 0; i < 2; i++)
         {
             _ = Peer.ReadRequest();
