@@ -6,6 +6,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class PlainProcess : UserProcess
 {
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _stopReturned = new();
 
     // Some programs never cancel their calls, and only dispose the monitor and the election.
     private readonly bool _onlyDisposes = Chance.OneIn(3);
@@ -72,6 +73,9 @@ internal sealed class PlainProcess : UserProcess
         Checker.Require(
             !Sessions.Exists(session => session.Client == MonitorClient && session.Service == Service.Quorum),
             $"the monitor of {this} is disposed, and still connected");
+
+        // The thread that cancels a question also removes its beat, and can be held up until after the disposal.
+        await _stopReturned.Task;
         Checker.Require(
             Election is not null || Runtime.AreEmpty(Beats), $"the monitor of {this} is disposed, and keeps a beat");
         Checker.Disposed(this);
@@ -99,6 +103,7 @@ internal sealed class PlainProcess : UserProcess
         }
 
         _stop.Cancel();
+        _ = _stopReturned.TrySetResult();
     }
 
     private void Cancel(Job job, CancellationTokenSource? call)
