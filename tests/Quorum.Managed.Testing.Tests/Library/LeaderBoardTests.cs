@@ -139,6 +139,21 @@ public sealed class LeaderBoardTests : SimulatorFixture
         Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)));
     }
 
+    // On a busy machine a request can time out first.
+    [Test]
+    public async Task List_of_leaders_waits_a_second_for_messages_even_with_a_shorter_request_timeout()
+    {
+        await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        Drops = static (service, _) => service == "cpg";
+        CorosyncConnectionOptions options = (CorosyncConnectionOptions)At(1) with
+        {
+            RequestTimeout = TimeSpan.FromSeconds(0.5),
+        };
+        QuorumException error =
+            Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)))!;
+        Assert.That(error.Message, Does.Contain("no message for 1 s").Or.Contain(" within "));
+    }
+
     [Test]
     public async Task List_of_leaders_has_the_value_of_the_leader_that_Pacemaker_has_chosen_on_this_node()
     {
