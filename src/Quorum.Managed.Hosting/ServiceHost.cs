@@ -73,7 +73,14 @@ internal sealed class ServiceHost(IServiceProvider services)
     // constructs it even if the program has asked for the hosted services before.
     internal sealed class StartMarker : IHostedService
     {
-        public StartMarker(ServiceHost host) => Starting.Value = host;
+        public StartMarker(ServiceHost host)
+        {
+            // Once the host has started, it is the program that asks for the hosted services.
+            if (host.Lifetime is not { ApplicationStarted.IsCancellationRequested: true })
+            {
+                Starting.Value = host;
+            }
+        }
 
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

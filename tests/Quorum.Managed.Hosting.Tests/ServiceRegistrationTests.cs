@@ -132,7 +132,8 @@ public sealed class ServiceRegistrationTests
     }
 
     [Test]
-    public async Task Stop_of_a_slow_service_that_the_program_has_started_does_not_stop_a_healthy_host()
+    public async Task Stop_of_a_slow_service_that_the_program_has_started_does_not_stop_a_healthy_host(
+        [Values] bool asksForHostedServices)
     {
         await using SimulatorGroup nodes = SimulatorGroup.Start(3);
         FakeLogCollector logs = new();
@@ -140,6 +141,11 @@ public sealed class ServiceRegistrationTests
             .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(logs)))
             .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.Zero));
         await host.StartAsync();
+        if (asksForHostedServices)
+        {
+            _ = host.Services.GetServices<IHostedService>();
+        }
+
         Work work = new();
         using QuorateJob job = new(host.Services.GetRequiredService<IQuorumMonitor>(), work);
         await job.StartAsync(CancellationToken.None);
