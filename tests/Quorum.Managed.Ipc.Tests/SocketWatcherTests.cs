@@ -46,6 +46,22 @@ public sealed class SocketWatcherTests
         await Wait.ForAsync(Task.WhenAll(before, after));
     }
 
+    // A program may be busy with one event for long, while the next one is already there.
+    [Test]
+    [NonParallelizable]
+    public async Task Input_that_nobody_reads_does_not_keep_a_processor_busy()
+    {
+        using UnixSocket socket = Looped();
+        Task waiting = socket.WaitReadableAsync(null, CancellationToken.None);
+        Assert.That(SocketCalls.Send(socket, [1]), Is.EqualTo(1));
+        await Wait.ForAsync(waiting);
+
+        // A busy thread can be seen asleep once, as during a garbage collection.
+        Wait.Until(
+            static () => Enumerable.Range(0, 100).All(static _ => OwnThread.IsAsleepWithName("quorum sockets")),
+            "the watcher's thread falling asleep");
+    }
+
     // A service waits again and again with the token of its whole lifetime.
     [Test]
     public void A_token_keeps_nothing_of_a_blocking_wait_that_has_ended()

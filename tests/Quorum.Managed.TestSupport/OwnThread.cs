@@ -29,13 +29,17 @@ public static class OwnThread
         return running;
     }
 
+    /// <summary>Whether a thread of this process with this name sleeps in the kernel.</summary>
+    public static bool IsAsleepWithName(string name) =>
+        Directory.GetDirectories("/proc/self/task").Any(thread => IsAsleep(thread + "/stat", name));
+
     // proc_pid_stat(5): the state is the letter behind the name, which is in parentheses.
-    private static bool IsAsleep(string path)
+    private static bool IsAsleep(string path, string name = "")
     {
         try
         {
             string status = File.ReadAllText(path);
-            return status[status.LastIndexOf(')') + 2] == 'S';
+            return status[status.LastIndexOf(')') + 2] == 'S' && status.Contains(name, StringComparison.Ordinal);
         }
         catch (IOException)
         {

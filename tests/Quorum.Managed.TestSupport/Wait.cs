@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
@@ -125,17 +126,19 @@ public static class Wait
         }
     }
 
-    /// <summary>As <see cref="UntilAsync"/>, on the calling thread.</summary>
+    /// <summary>As <see cref="UntilAsync"/>, on the calling thread. Needs no thread of the pool.</summary>
     public static void Until(Func<bool> condition, string what, TimeSpan? bound = null)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        using CancellationTokenSource limit = new(bound ?? Bound);
+        long start = Stopwatch.GetTimestamp();
         for (TimeSpan pause = ShortestPause; !condition(); pause = Longer(pause))
         {
-            if (limit.Token.WaitHandle.WaitOne(pause))
+            if (Stopwatch.GetElapsedTime(start) > (bound ?? Bound))
             {
                 throw Missing(what, bound);
             }
+
+            Thread.Sleep(pause);
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class Lock
         Schedule.Point();
         int others = _state.Waiters - 1;
         _state = _state with { Waiters = others, WaitersGoFirst = others > 0 && _state.WaitersGoFirst };
-        return false;
+        return Schedule.Current.InterruptsWaiters ? throw new ThreadInterruptedException() : false;
     }
 
     public void Exit()

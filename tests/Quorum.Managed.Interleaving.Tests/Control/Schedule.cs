@@ -37,6 +37,9 @@ internal sealed class Schedule
     // Whether all threads of the pool are taken.
     public bool IsPoolBusy { get; set; }
 
+    // A wait for a lock that would time out is ended by Thread.Interrupt instead.
+    public bool InterruptsWaiters { get; set; }
+
     // Nanoseconds. A step takes up to 20 microseconds.
     public static long Now => _strand!.Schedule._now;
 

@@ -128,17 +128,30 @@ public sealed partial class BlockedErrorTests : ErrorTableFixture
         Assert.That(connection.Peer.UserId, Is.Zero);
     }
 
-    private static IpcConnection ConnectWithoutStatx(RawDaemon daemon)
+    // Nothing else shows who has made a datagram socket, so another user could be sending the answers.
+    [Test]
+    public void Socket_file_whose_owner_cannot_be_seen_is_refused()
+    {
+        using RawDaemon daemon = new(_directory + "/quorum");
+        IpcException error = Assert.Throws<IpcException>(() => ConnectWithoutStatx(daemon, peer =>
+        {
+            RawDatagrams made = peer.CreateSockets(socketDirectory: _directory);
+            peer.Send(RawPeer.Acceptance(0, 65536, made.ControlPath, made.BaseName, ""));
+        }).Dispose())!;
+        Assert.That(error.Message, Does.Contain("a seccomp filter hides its owner"));
+    }
+
+    private static IpcConnection ConnectWithoutStatx(RawDaemon daemon, Action<RawPeer>? answer = null)
     {
         IpcConnectionOptions options = new()
         {
-            Addresses = [IpcAddress.Abstract(daemon.Name)],
+            Addresses = [daemon.Name[0] == '/' ? IpcAddress.Path(daemon.Name) : IpcAddress.Abstract(daemon.Name)],
             AdditionalTrustedUids = [Nobody],
             ConnectTimeout = Wait.Bound,
         };
         (IpcConnection connection, _) = daemon.Connect(
             () => Refusing(StatxCall, Errno.EPERM, () => IpcConnection.Connect(options)),
-            static peer => peer.AcceptSharedMemory());
+            answer ?? (static peer => peer.AcceptSharedMemory()));
         return connection;
     }
 

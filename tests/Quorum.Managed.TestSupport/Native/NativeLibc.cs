@@ -37,6 +37,9 @@ internal static partial class NativeLibc
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     public static partial int Control(SafeHandle descriptor, nuint request, out int result);
 
+    [LibraryImport("libc", EntryPoint = "recvmsg", SetLastError = true)]
+    public static partial nint ReceiveMessage(SafeHandle socket, Span<nint> header, int flags);
+
     [StructLayout(LayoutKind.Sequential)]
     public struct PollDescriptor
     {

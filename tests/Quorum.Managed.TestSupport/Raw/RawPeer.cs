@@ -94,6 +94,23 @@ public sealed class RawPeer : IDisposable
     /// <summary>Waits for the client's connect request.</summary>
     public void ReadConnectRequest() => ConnectRequest = Receive(24);
 
+    /// <summary>
+    /// Takes a connect request that has arrived, and returns who the kernel says has sent it. This side asks for the
+    /// sender only now, as a real daemon can that is held up after it has accepted the client.
+    /// </summary>
+    public unsafe (int ProcessId, int UserId, int GroupId) ReadSenderOfConnectRequest()
+    {
+        _socket.SetRawSocketOption(1, 16, BitConverter.GetBytes(1)); // SOL_SOCKET, SO_PASSCRED
+
+        // struct iovec; struct cmsghdr of 16 bytes and struct ucred; struct msghdr.
+        byte* request = stackalloc byte[24];
+        nint* part = stackalloc nint[] { (nint)request, 24 };
+        int* control = stackalloc int[8];
+        return NativeLibc.ReceiveMessage(_socket.SafeHandle, [0, 0, (nint)part, 1, (nint)control, 32, 0], 0) == 24
+            ? (control[4], control[5], control[6])
+            : throw new SocketException();
+    }
+
     /// <summary>Sends bytes on the setup socket.</summary>
     public void Send(ReadOnlySpan<byte> bytes)
     {
