@@ -23,12 +23,6 @@ internal sealed class LeaderList(
 
     public bool HasPacemaker => groups.Contains(PacemakerPresence.Controllers, StringComparer.Ordinal);
 
-    // A short RequestTimeout must not shorten the time that a leader has to answer.
-    private TimeSpan ProbeTimeout =>
-        options.RequestTimeout == Timeout.InfiniteTimeSpan || options.RequestTimeout > AnswerTimeout
-            ? options.RequestTimeout
-            : AnswerTimeout;
-
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
         CorosyncConnectionOptions connection, CancellationToken cancellationToken)
     {
@@ -63,6 +57,12 @@ internal sealed class LeaderList(
         await using (cpg.ConfigureAwait(false))
         {
             IReadOnlyList<CpgGroup> groups = await cpg.GetGroupsAsync(cancellationToken).ConfigureAwait(false);
+            if (options.RequestTimeout != Timeout.InfiniteTimeSpan && options.RequestTimeout < AnswerTimeout)
+            {
+                // Joins and probes wait for the ring. Their limit must not shorten a leader's time to answer.
+                options = options with { RequestTimeout = AnswerTimeout };
+            }
+
             return new(options, configuration.Nodes, keys, [.. groups.Select(static group => group.Name)], time);
         }
     }
@@ -116,10 +116,10 @@ internal sealed class LeaderList(
             {
                 // Silence means nothing while corosync delivers no messages. So the leader's time to answer lies
                 // between two probes. The first one also shows that corosync has sent this join to the other nodes.
-                await question.ProbeAsync(ProbeTimeout).ConfigureAwait(false);
+                await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
                 if (!await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
                 {
-                    await question.ProbeAsync(ProbeTimeout).ConfigureAwait(false);
+                    await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
                 }
             }
 
