@@ -27,6 +27,8 @@ internal static class LeaderPeer
     private static readonly TimeSpan Busy = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan LongestWork = TimeSpan.FromSeconds(20);
 
+    private static volatile bool _wasStarved;
+
     private enum Whim
     {
         Return,
@@ -62,6 +64,10 @@ internal static class LeaderPeer
             catch (WhimException)
             {
                 // The work may do so. This process is a candidate again.
+            }
+            catch (TimeoutException) when (_wasStarved)
+            {
+                // The work had no thread on which to end within its grace. The test still judges what it writes.
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -128,6 +134,7 @@ internal static class LeaderPeer
 
     private static void Starve()
     {
+        _wasStarved = true;
         ThreadPool.GetMaxThreads(out int most, out _);
         for (int i = 0; i < Math.Min(most, 200); i++)
         {
