@@ -122,9 +122,12 @@ def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(
                 ip route delete {route}""")
             cluster.until_whole()
             default.leader()
-        history = " ".join(event.what for event in default.events())
-        if history != "started":
+        if len(default.events()) > 1:
             break
+    # The default lease can also end a moment after the cluster is whole again.
+    with longer.undisturbed():
+        default.leader()
+    history = " ".join(event.what for event in default.events())
     assert history != "started", f"none of {restarts} restarts has ended the default lease, so this case shows nothing"
     assert re.fullmatch("(started stopping finished )+started", history), default.events()
     cluster.notes.append(f"restart {restarts} has ended the default lease")
