@@ -52,8 +52,6 @@
     href: keepalived.md
   - name: Upgrading
     href: upgrading.md
-  - name: Older upgrades
-    href: upgrading-older.md
 - name: Reference
   items:
   - name: Settings, logs and metrics
