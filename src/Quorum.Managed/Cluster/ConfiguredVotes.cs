@@ -23,6 +23,10 @@ internal sealed record ConfiguredVotes(
     // Whether corosync.conf has the device's votes. Otherwise they follow from those of the nodes.
     public bool AreDeviceVotesGiven { get; init; }
 
+    // This node has refused a reload, and corosync expects more votes than these. So the other nodes may have accepted
+    // a longer node list, and a node that this list lacks may have a lease.
+    public bool MayLackNodes { get; init; }
+
     // Everything but the nodes, for comparisons.
     public (bool, ulong, bool, NodeId?, TieBreakerKind, bool, ulong?) Options =>
         (HasDevice, DeviceVotes, AreDeviceVotesGiven, TieBreaker, TieBreakerKind, IsTwoNode, Expected);
@@ -111,7 +115,7 @@ internal sealed record ConfiguredVotes(
             && (TieBreakerKind != TieBreakerKind.None || left.TieBreakerKind == TieBreakerKind.None));
 
     // Whether no node is missing. A node without a vote counts too, because it can have a lease.
-    public bool AreAll(NodeList members) => Nodes.Keys.All(members.Contains);
+    public bool AreAll(NodeList members) => !MayLackNodes && Nodes.Keys.All(members.Contains);
 
     // The members whose ids the node list does not have.
     public NodeList Unlisted(NodeList members) => [.. members.Where(member => !Nodes.ContainsKey(member))];
