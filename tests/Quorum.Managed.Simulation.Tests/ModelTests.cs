@@ -29,6 +29,15 @@ public sealed class ModelTests
             model.Select(static one => one.At), Is.EqualTo(real.Select(static one => one.At)).Within(Tolerance), both);
     }
 
+    [Test]
+    public void Model_shows_what_real_daemons_do_while_their_node_lists_change()
+    {
+        string file = PathOf("node-lists.txt");
+        using Process program = Worker.StartProgram(ListStory.Argument, file);
+
+        Assert.That(program.StandardOutput.ReadToEnd().TrimEnd().Split('\n'), Is.EqualTo(File.ReadAllLines(file)));
+    }
+
     private static string PathOf(string file) => Path.Combine(AppContext.BaseDirectory, "Recordings", file);
 
     private static List<Recording> Play(string file)

@@ -24,6 +24,7 @@ public sealed class SeedTests
         Assert.That(tally.Faults, Is.GreaterThan(40 * seeds));
         Assert.That(tally.DuringWork, Is.GreaterThan(tally.Faults / 2));
         Assert.That(tally.NearLeaseEnd, Is.GreaterThan(tally.Faults / 40));
+        Assert.That(tally.NewLists, Is.GreaterThan(seeds / 10));
     }
 
     [Test]

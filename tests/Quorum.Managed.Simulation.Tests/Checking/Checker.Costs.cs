@@ -128,11 +128,12 @@ internal sealed partial class Checker
         double timeouts = Math.Sign(pairs) * 15;
         double asked = Math.Max(2 * pairs, timeouts);
         double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0);
+        int nodes = client.Process.Node.Configuration.Nodes;
         return service switch
         {
             Service.Quorum => 1.3 * (pairs + Math.Max(asked, 1 + (Window / options.EffectiveProbeInterval))),
             Service.VoteQuorum => 2,
-            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (12 + (4 * Cluster.Nodes.Length))),
+            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (12 + (4 * nodes))),
             _ => (2 * pairs) + (client.IsElection ? 30 : 2),
         };
     }

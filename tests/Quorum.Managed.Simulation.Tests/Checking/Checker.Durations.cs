@@ -21,8 +21,8 @@ internal sealed partial class Checker
 
     // While all processes run. A duration costs time only while a node is missing. The last leader gets half a second,
     // and an attempt that fails one.
-    private TimeSpan TimeToElect(Ring ring) => TimeSpan.FromSeconds(2)
-        + (ring.Members == Cluster.Configuration.All || world.Setup.LongestDuration < Hold
+    private TimeSpan TimeToElect(Client client, Ring ring) => TimeSpan.FromSeconds(2)
+        + (MissesNobody(client, ring) || world.Setup.LongestDuration < Hold
             ? Hold
             : world.Setup.LongestDuration);
 

@@ -47,7 +47,7 @@ internal sealed partial class Checker
         if (until > Now && !process.IsDead)
         {
             Require(
-                _secondTerm is not var (other, end) || other == process || end <= Now,
+                _secondTerm is not var (other, end) || other == process || end <= Now || IsUnlisted(process, other),
                 $"there are two leaders of the second election: {process} and {_secondTerm?.Process}");
             Require(until <= LeaseEnds(process.ElectionClient), $"the second term of {process} outlasts its lease");
             _secondTerm = (process, until);
@@ -185,7 +185,7 @@ internal sealed partial class Checker
     private static bool IsOverlooked(Session? group, LeaderSource? next) =>
         group is { HasEnded: true } && next == LeaderSource.Pacemaker;
 
-    private static void CheckApart(Stint stint, Stint other)
+    private void CheckApart(Stint stint, Stint other)
     {
         if (other.Process == stint.Process && other.Term!.FencingToken == stint.Term!.FencingToken)
         {
@@ -194,7 +194,7 @@ internal sealed partial class Checker
 
         // A leader that Pacemaker chooses cannot wait for one that it has never seen. CheckToken has the other case.
         if (IsOverlooked(other.Group, stint.Source) || IsOverlooked(stint.Group, other.Source)
-            || AreUnmet(stint.Group, other.Group))
+            || AreUnmet(stint.Group, other.Group) || IsUnlisted(stint.Process, other.Process))
         {
             return;
         }

@@ -14,7 +14,7 @@ internal sealed partial class Checker
         lease.End > Now && lease.End - Now < LastMoments && !lease.Process.IsDead);
 
     // For this long after a reload a monitor still goes by the timeouts before.
-    private TimeSpan ReloadSpread => TimeSpan.FromSeconds(29) + world.Setup.Longest.Consensus;
+    private TimeSpan ReloadSpread => TimeSpan.FromSeconds(29) + world.Setup.Timings.Take(2).Last().Consensus;
 
     // Only leases and elections use groups, and a process has one group for all its leases.
     public void Joins(CpgSession session)
@@ -44,8 +44,7 @@ internal sealed partial class Checker
 
     public Timing TimingWith(TimeSpan consensus)
     {
-        Timing reloaded = world.Setup.Reloaded;
-        Timing timing = consensus == reloaded.Consensus ? reloaded : Cluster.Configuration.Timing;
+        Timing timing = Array.Find(world.Setup.Timings, one => one.Consensus == consensus) ?? world.Setup.Longest;
         Require(timing.Consensus == consensus, $"a monitor reads a consensus timeout of {consensus}");
         return timing;
     }
@@ -68,7 +67,13 @@ internal sealed partial class Checker
         Require(snapshot.LeaseEnd is not null, $"{process} has a leased yes without an end");
         Moment end = TrueMoment(process, Moment.At(snapshot.LeaseEnd.GetValueOrDefault()));
         Moment stale = TrueMoment(process, snapshot.ConfirmedAt + options.MaxStaleness);
-        Lease lease = new(monitor, client, snapshot, end)
+        if (process.Node.ExclusiveRings.FindLast(one => one.Sequence == snapshot.RingSequence) is not { } ring)
+        {
+            Verdict.Violate($"{process} has a lease with the nodes {snapshot.Members}, which have no majority");
+            return;
+        }
+
+        Lease lease = new(monitor, client, snapshot, ring, end)
         {
             Consensus = client.ConsensusWithin(ReloadSpread).Shortest,
             YesEnds = stale < end ? stale : end,
@@ -84,25 +89,23 @@ internal sealed partial class Checker
                 || !IsCalm(client),
             $"the lease of {process} has only {before?.End - Now} left while all is well");
         Require(
-            !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client) || Cluster.ReloadedAt.Ticks > 0
+            !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client) || process.Node.ReloadedAt.Ticks > 0
                 || process.Kept.GetValueOrDefault(Purpose.Lease) is not CpgSession group
                 || Now - group.Heard.At < Slack,
             $"the lease of {process} is renewed long after its message has come back");
         _leases.Remove(before!);
-        Require(
-            Cluster.Configuration.IsExclusive(lease.Members),
-            $"{process} has a lease with the nodes {lease.Members}, which have no majority");
         Moment latest = QuorumLeaseEnds(client, isRelied: false);
         Require(end <= latest, $"the lease of {process} ends {end - latest} later than the token's last round allows");
         Moment byNew = process.Node.LastExclusiveRing!.WholeAt + WithDrift(process.Node.Timing.Consensus);
-        Moment byOld = Cluster.ReloadedAt + WithDrift(world.Setup.Longest.Consensus);
+        Moment byOld = process.Node.ReloadedAt + WithDrift(world.Setup.Longest.Consensus);
         Require(
             end + LeaseMargin <= Moment.Later(byNew, byOld),
             $"the lease of {process} was renewed after a reload, by the timeouts before");
         CheckWait(lease);
         foreach (Lease other in _leases)
         {
-            CheckApart(lease.Ring < other.Ring ? lease : other, lease.Ring < other.Ring ? other : lease);
+            bool isOlder = ring.IsOlderThan(other.Ring);
+            CheckApart(isOlder ? lease : other, isOlder ? other : lease);
         }
 
         _leases.Add(lease);
@@ -118,10 +121,15 @@ internal sealed partial class Checker
         TimeSpan known = lease.Client.ConsensusWithin(ReloadSpread).Longest;
         foreach (Ring other in Cluster.Rings)
         {
+            if (!other.IsExclusive || !other.IsOlderThan(lease.Ring) || lease.Members.HasAll(other.Entered))
+            {
+                continue;
+            }
+
+            NoteOverlooked(lease, other);
             TimeSpan longest = (other.Consensus < known ? other.Consensus : known) - LeaseMargin;
             Require(
-                other.WholeAt + longest < Now || other.Sequence >= lease.Ring || lease.Members.HasAll(other.Entered)
-                    || !Cluster.Configuration.IsExclusive(other.Members),
+                other.WholeAt + longest < Now || MayOverlook(lease, other),
                 $"{lease.Process} has a lease with {lease.Members}, while others can still have one from {other}");
         }
     }
@@ -133,7 +141,8 @@ internal sealed partial class Checker
         // A monitor that has connected after a reload waits only by the new timeouts.
         TimeSpan reload = older.Consensus - newer.Client.ConsensusWithin(ReloadSpread).Longest;
         Moment olderEnds = reload > TimeSpan.Zero ? older.End - WithDrift(reload) : older.End;
-        bool isExcluded = !newer.Members.Has(older.Process.Node.Id) && olderEnds > Now;
+        bool isExcluded = !newer.Members.Has(older.Process.Node.Id) && olderEnds > Now
+            && !MayOverlook(newer, older.Ring);
         bool isUnaware = !older.Members.Has(newer.Process.Node.Id) && older.YesEnds > Now && !older.Process.IsDead
             && !older.IsChanging && !newer.IsChanging;
         Require(
@@ -166,10 +175,10 @@ internal sealed partial class Checker
 
         // A lease that runs at a reload gets the new length from then on. Work can have been promised the old length.
         Moment old = Moment.Earlier(whole, client.TimingChangedAt) + WithDrift(longest);
-        end = Moment.Later(end, isRelied ? old : Moment.Earlier(old, Cluster.ReloadedAt + WithDrift(shortest)));
+        end = Moment.Later(end, isRelied ? old : Moment.Earlier(old, node.ReloadedAt + WithDrift(shortest)));
         if (ReloadNoticedBy(client.Process) is { } noticed && noticed < Scheduler.StepBeganAt)
         {
-            Moment start = Moment.Later(whole, isRelied ? noticed : Cluster.ReloadedAt);
+            Moment start = Moment.Later(whole, isRelied ? noticed : node.ReloadedAt);
             end = Moment.Earlier(end, start + WithDrift(node.Timing.Consensus));
         }
 
@@ -177,16 +186,16 @@ internal sealed partial class Checker
     }
 
     // A running process follows a reload of its own daemon within a second, even if no message comes back.
-    private Moment? ReloadNoticedBy(UserProcess process) =>
-        Cluster.ReloadedAt.Ticks > 0 && process.Node.Daemon is { Runs: true, IsSynchronising: false } daemon
-            && daemon.StartedAt < Cluster.ReloadedAt
+    private static Moment? ReloadNoticedBy(UserProcess process) =>
+        process.Node.ReloadedAt.Ticks > 0 && process.Node.Daemon is { Runs: true, IsSynchronising: false } daemon
+            && daemon.StartedAt < process.Node.ReloadedAt
             ? Moment.Later(
-                Moment.Later(Cluster.ReloadedAt, process.WellSince),
+                Moment.Later(process.Node.ReloadedAt, process.WellSince),
                 Moment.Later(daemon.ServesSince, daemon.TroubledUntil + LongestPause)) + TimeSpan.FromSeconds(1)
             : null;
 
     // A published yes. Its times are true ones.
-    private sealed class Lease(object monitor, Client client, QuorumSnapshot yes, Moment end)
+    private sealed class Lease(object monitor, Client client, QuorumSnapshot yes, Ring ring, Moment end)
     {
         public object Monitor => monitor;
 
@@ -196,7 +205,7 @@ internal sealed partial class Checker
 
         public QuorumSnapshot Yes => yes;
 
-        public ulong Ring => yes.RingSequence.GetValueOrDefault();
+        public Ring Ring => ring;
 
         public NodeSet Members { get; } = NodeSet.Of(yes.Members);
 

@@ -21,7 +21,7 @@ internal sealed partial class Checker
     private static readonly TimeSpan NextHeartbeat = TimeSpan.FromSeconds(1.3);
 
     private Moment _changedAt;
-    private (Node Leaving, Moment Until)? _noPause;
+    private (Node? Leaving, Moment Until)? _noPause;
     private (Moment ConnectedBy, Moment Until)? _noWait;
     private (UserProcess From, Moment By, string After)? _takeover;
 
@@ -36,7 +36,7 @@ internal sealed partial class Checker
         _takeover = (from, Now + within, after);
 
     // docs/guarantees.md: "A clean shutdown causes none."
-    public void ExpectNoPause(Node leaving, TimeSpan time) => _noPause = (leaving, Now + time);
+    public void ExpectNoPause(Node? leaving, TimeSpan time) => _noPause = (leaving, Now + time);
 
     // docs/guarantees.md: when a node dies, the others pause only until the new ring. Its return costs no time.
     public void ExpectNoWait(TimeSpan time) => _noWait = (Now, Now + time);
@@ -66,6 +66,7 @@ internal sealed partial class Checker
     public void Watch()
     {
         NoteLapses();
+        NoteListsOfTwo();
         Moment quietSince = Moment.Later(_changedAt, Cluster.DisturbedUntil);
         foreach (UserProcess process in world.Processes)
         {
@@ -123,7 +124,7 @@ internal sealed partial class Checker
         if (client is not { Published: var (options, snapshot), IsConnected: true }
             || snapshot is { IsQuorate: true, IsChanging: false }
             || client.Process.Node.Daemon is not { HasSettled: true } daemon || TrueState(daemon) != QuorumState.Quorate
-            || !Cluster.Configuration.IsExclusive(daemon.Totem.Ring.Members)
+            || !daemon.Node.Configuration.IsExclusive(daemon.Totem.Ring.Members)
             || (options.Assurance == QuorumAssurance.Leased && !Cluster.Configuration.AllowsLeases))
         {
             return;
@@ -131,8 +132,7 @@ internal sealed partial class Checker
 
         Moment since = Moment.Later(QuietSince(client), daemon.TroubledUntil + LongestPause);
         Timing longest = world.Setup.Longest;
-        bool isWhole = daemon.Totem.Ring.Members == Cluster.Configuration.All
-            && client.FirstRing == (daemon.Totem.Ring, false);
+        bool isWhole = MissesNobody(client, daemon.Totem.Ring) && client.FirstRing == (daemon.Totem.Ring, false);
         TimeSpan limit = options.Assurance switch
         {
             QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
@@ -229,7 +229,7 @@ internal sealed partial class Checker
     {
         Daemon? daemon = process.Node.Daemon;
         bool mayAct = daemon is not null && TrueState(daemon) == QuorumState.Quorate
-            && Cluster.Configuration.IsExclusive(daemon.Totem.Ring.Members);
+            && daemon.Node.Configuration.IsExclusive(daemon.Totem.Ring.Members);
         if ((WhatIsWrong(process, daemon) ?? (daemon is null ? null : WhatIsMisnamed(process, daemon))) is { } wrong)
         {
             return wrong;
@@ -261,7 +261,7 @@ internal sealed partial class Checker
         if (Leader is not { } leader)
         {
             Client client = process.ElectionClient;
-            TimeSpan limit = TimeToElect(daemon!.Totem.Ring);
+            TimeSpan limit = TimeToElect(client, daemon!.Totem.Ring);
             Require(
                 world.Setup.PacemakerStart is not null || client.Steady is not (_, var leasedSince)
                     || client.Candidate is not { Group: not null } candidate || Now - leasedSince < limit

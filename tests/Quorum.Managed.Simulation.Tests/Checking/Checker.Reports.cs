@@ -84,7 +84,7 @@ internal sealed partial class Checker
     // Null if the error of a monitor without a lease, or of an election without a leader, names the reason.
     private string? WhatIsMisnamed(UserProcess process, Daemon daemon)
     {
-        Configuration configuration = Cluster.Configuration;
+        Configuration configuration = daemon.Node.Configuration;
         if (process.Raised is { UnknownReason: QuorumUnknownReason.LeaseUnavailable } raised
             && !Says(raised.Error, configuration.Lack == Lack.NodeList ? "node list" : "statistics"))
         {

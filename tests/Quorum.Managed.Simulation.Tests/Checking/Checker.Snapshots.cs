@@ -167,7 +167,7 @@ internal sealed partial class Checker
         }
 
         Ring ring = daemon.Totem.Ring;
-        bool isExclusive = Cluster.Configuration.IsExclusive(ring.Members);
+        bool isExclusive = daemon.Node.Configuration.IsExclusive(ring.Members);
         bool hasNodeList = Cluster.Configuration.Lack != Lack.NodeList;
         (QuorumState state, QuorumUnknownReason reason) = TrueState(daemon) switch
         {
@@ -188,8 +188,9 @@ internal sealed partial class Checker
                 ? " does not know whether it is exclusive"
             : options.IncludeVotes != (raised.Votes?.Total == Cluster.Configuration.VotesOf(ring.Members))
                 ? " is wrong about the votes"
-            : (options.IncludeNames && hasNodeList) != (raised.Names?.Count == Cluster.Nodes.Length
-                && raised.Names[new Protocol.NodeId(1)] == Cluster.FirstName) ? " is wrong about the names"
+            : (options.IncludeNames && hasNodeList) != (raised.Names is { } names
+                && (names.Count == daemon.Node.Configuration.Nodes || daemon.HasRefused)
+                && names[new Protocol.NodeId(1)] == Cluster.FirstName) ? " is wrong about the names"
             : process.Watched is { } watched && watched.Version != raised.Version ? " watches, and misses a change"
             : WhatIsWrongWithParts(options, raised, canBeRead: true);
     }

@@ -28,6 +28,12 @@ internal sealed partial class MonitorCore
         if (Scheduler.Current is UserProcess { IsDead: false } process)
         {
             Client client = ClientOf(process, options);
+            if (read.Lost is not null)
+            {
+                process.World.Checker.LosesVotes(client);
+            }
+
+            client.Readings.HasVotes = read.OnlyTiming ? client.Readings.HasVotes : read.Votes is not null;
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
             client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
             client.Readings.VotesAt = read.OnlyTiming ? client.Readings.VotesAt : Scheduler.Now;

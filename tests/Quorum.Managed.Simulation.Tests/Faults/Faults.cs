@@ -34,6 +34,9 @@ internal enum Fault
     StatisticsCleared,
     VotesChanged,
     NodeRenamed,
+    NodeAdded,
+    NodeRemoved,
+    NodeReplaced,
     StrangerSpeaks,
     ResourceMoved,
     PacemakerRestarts,
@@ -70,7 +73,10 @@ internal sealed class Faults(World world)
 
     private Network Network => Cluster.Network;
 
-    private NodeSet All => Cluster.Configuration.All;
+    // With the nodes that are still to be added, so that they do not bridge a cut.
+    private static NodeSet Any => NodeSet.UpTo(9);
+
+    private NodeSet All => NodeSet.Of(Cluster.Nodes.Select(static node => node.Id));
 
     // time: how long it lasts. A fault that does not apply now, such as the stall of a daemon that is dead, is left
     // out.
@@ -81,9 +87,11 @@ internal sealed class Faults(World world)
         Strike strike = new(this);
         string? what = fault switch
         {
+            _ when node.IsRetired => null,
             <= Fault.PacketsWait => OfNetwork(fault, node, time, strike.Defer()),
             <= Fault.ClockIsSet => OfNode(fault, node, processes, time, strike),
             Fault.PacemakerRestarts or Fault.KeyIsUnreadable => OfPacemaker(fault, time),
+            >= Fault.NodeAdded and <= Fault.NodeReplaced => OfNodeList(fault, node, time),
             <= Fault.Deployment => OfAdministrator(fault, node),
             _ when processes.Length == 0 => null,
             _ => OfProcess(fault, leader?.Node == node ? leader : Chance.Of(processes), time, strike),
@@ -212,7 +220,7 @@ internal sealed class Faults(World world)
     }
 
     private string Split(NodeSet side, TimeSpan time, Action struck) =>
-        Until(time, Network.Cut(side, All - side, struck), $"the nodes {side} are cut off from {All - side}");
+        Until(time, Network.Cut(side, Any - side, struck), $"the nodes {side} are cut off from {All - side}");
 
     private string? OfNetwork(Fault fault, Node node, TimeSpan time, Action struck)
     {
@@ -228,13 +236,13 @@ internal sealed class Faults(World world)
         switch (fault)
         {
             case Fault.CutOff:
-                return Until(time, Network.Cut(one, All, struck), $"{node} is cut off");
+                return Until(time, Network.Cut(one, Any, struck), $"{node} is cut off");
             case Fault.Split:
                 return Split(one + (All - other - new NodeSet(Chance.Below(1 << 10))), time, struck);
             case Fault.SendsNothing:
-                return Until(time, Network.Break(LinkEffect.Drops, one, All, struck), $"all that {node} sends is lost");
+                return Until(time, Network.Break(LinkEffect.Drops, one, Any, struck), $"all that {node} sends is lost");
             case Fault.ReceivesNothing:
-                return Until(time, Network.Break(LinkEffect.Drops, All, one, struck), $"{node} receives nothing");
+                return Until(time, Network.Break(LinkEffect.Drops, Any, one, struck), $"{node} receives nothing");
             case Fault.CutBetweenTwo:
                 return Until(time, Network.Cut(one, other, struck), $"{node} and node {other} do not see each other");
             case Fault.OneWayBetweenTwo:
@@ -338,14 +346,14 @@ internal sealed class Faults(World world)
         Setup setup = world.Setup;
         switch (fault)
         {
-            case Fault.Reload when node.Timing != setup.Reloaded:
+            case Fault.Reload when !setup.ChangesNodeList && Cluster.Configuration.Timing != setup.Reloaded:
+                Cluster.Configuration = Cluster.Configuration with { Timing = setup.Reloaded };
                 foreach (Node each in Cluster.Nodes)
                 {
-                    each.Timing = setup.Reloaded;
+                    each.File = Cluster.Configuration;
                     each.Daemon?.Reload();
                 }
 
-                Cluster.ReloadedAt = Scheduler.Now;
                 Cluster.Disturb();
                 return $"a reload sets the token timeout to {Story.Of(setup.Reloaded.Token)}";
             case Fault.StatisticsCleared when node.Daemon is { Runs: true } daemon:
@@ -388,6 +396,39 @@ internal sealed class Faults(World world)
                 return "all processes get SIGTERM";
             default:
                 return null;
+        }
+    }
+
+    // time: how long the administrator takes for each step.
+    private string? OfNodeList(Fault fault, Node node, TimeSpan time)
+    {
+        Administrator administrator = world.Administrator;
+        if (!world.Setup.ChangesNodeList || administrator.IsBusy)
+        {
+            return null;
+        }
+
+        NodeSet some = All & new NodeSet(Chance.Below(1 << 10));
+        NodeSet one = NodeSet.Of(Chance.Of(Cluster.Nodes).Id);
+        NodeSet off = NodeSet.Of(Cluster.Nodes.Where(static each => !each.IsOn).Select(static each => each.Id));
+        Slip slip = new(
+            time * Chance.Of(1, 1, 3),
+            Refusing: Chance.Of(default, default, one, some, All),
+            Forgotten: Chance.Of(default, off, off, NodeSet.Of(node.Id)));
+        node = node.Id == 1 ? Chance.Of(administrator.Removable) : node;
+        switch (fault)
+        {
+            case Fault.NodeAdded when administrator.CanAdd:
+                return $"{administrator.Add(slip, time * Chance.Between(-0.3, 1.3))} is added";
+            case Fault.NodeRemoved when administrator.CanRemove:
+                administrator.Remove(node, slip, time * Chance.Between(-1, 0.3));
+                return $"{node} is removed";
+            case Fault.NodeReplaced when Chance.OneIn(3):
+                administrator.ReplaceWithSameId(node, time + TimeSpan.FromSeconds(1));
+                return $"{node} dies, and is replaced by a machine with its id";
+            default:
+                administrator.Replace(node, slip, time);
+                return $"{node} dies, and is replaced by a node with another id";
         }
     }
 

@@ -20,8 +20,7 @@ internal sealed partial class Plot
         {
             Fault fault = Chance.Of(Fault.PowerOff, Fault.CutOff, Fault.CutOff, Fault.DaemonDies, Fault.DaemonStops);
             faults.Apply(fault, Chance.Of(spare), Chance.Of(Length(), world.Setup.LongEnough));
-            await UntilAsync(() => Scheduler.Now > faults.RepairedAt
-                && Scheduler.Now - Cluster.DisturbedUntil > world.Setup.TimeToCalm && world.Checker.IsWell);
+            await CalmAsync();
         }
 
         world.Checker.ExpectTermKept(null);

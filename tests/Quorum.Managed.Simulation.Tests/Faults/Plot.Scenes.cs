@@ -11,6 +11,7 @@ internal sealed partial class Plot
         bool elects = setup is { CanHaveLeader: true, PacemakerStart: null };
         bool hasSides = Cluster.Nodes.Length >= 3;
         bool isPlain = !setup.HasExec && setup.Configuration.Option == VoteOption.None && !Cluster.LosesMessages;
+        bool hasDuration = setup.LongestDuration > Timing.Exclusion;
         bool isLive = hasSides && setup.Assurances.Contains(QuorumAssurance.Live);
         return
         [
@@ -25,8 +26,14 @@ internal sealed partial class Plot
             .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
             .. Times(150, isFirst && hasSides && setup.Durations.All(one => one >= setup.LongEnough), OutlastAsync),
             .. Times(20, hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
-            .. Times(20, Cluster.Nodes.Length == 3 && setup.LongestDuration > Timing.Exclusion, ComebackAsync),
-            .. Times(30, hasSides && setup.LongestDuration > Timing.Exclusion, SoonBackAsync),
+            .. Times(20, Cluster.Nodes.Length == 3 && hasDuration, ComebackAsync),
+            .. Times(30, hasSides && hasDuration, SoonBackAsync),
+            .. Times(15, setup.ChangesNodeList, ResizeAsync),
+            .. Times(10, setup.ChangesNodeList, RefusalAsync),
+            .. Times(20, setup.ChangesNodeList, AnyChangeAsync),
+            .. Times(15, setup.ChangesNodeList && Cluster.Nodes.Length == 3, SuccessorAsync),
+            .. Times(hasDuration ? 40 : 10, setup.ChangesNodeList, EarlyDeletionAsync),
+            .. Times(hasDuration ? 80 : 5, setup.ChangesNodeList && Administrator.CanAdd, OldListAsync),
             .. Times(10, hasSides && setup.Configuration.Option == VoteOption.Device, OneDownAsync),
             .. Times(3, hasSides && setup.HasLeases, CopiesAsync),
             .. Times(2, hasSides && setup.HasLeases, FreshLeaseAsync),
@@ -51,7 +58,7 @@ internal sealed partial class Plot
             .. Times(9, setup.HasSettleTimes && isLive, StallAsync),
             .. Times(1, Cluster.Nodes.Length == 3, RelayAsync),
             .. Times(1, Cluster.Nodes.Length == 3 && setup.PacemakerStart is null, MinorityAsync),
-            .. Times(9, Timing != setup.Reloaded, ReloadAsync),
+            .. Times(9, !setup.ChangesNodeList && Timing != setup.Reloaded, ReloadAsync),
             .. Times(9, hasSides && Timing.Consensus > Timing.Token * 2, FarewellAsync),
             .. Times(7, isLive, LateStartAsync),
             .. Times(5, isLive, OldNewsAsync),
@@ -490,10 +497,10 @@ internal sealed partial class Plot
     private async Task SleepersAsync()
     {
         TimeSpan sleep = Chance.Seconds(1, 3);
-        await Scheduler.Sleep(Cluster[2].Daemon?.UntilNextAge * 0.95 ?? TimeSpan.Zero);
-        faults.Apply(Fault.CutOff, Cluster[3], sleep + _token);
+        await Scheduler.Sleep(Cluster.Nodes[1].Daemon?.UntilNextAge * 0.95 ?? TimeSpan.Zero);
+        faults.Apply(Fault.CutOff, Cluster.Nodes[2], sleep + _token);
         faults.Apply(Fault.MachineSleeps, Cluster[1], sleep);
-        faults.Apply(Fault.MachineSleeps, Cluster[2], sleep);
+        faults.Apply(Fault.MachineSleeps, Cluster.Nodes[1], sleep);
     }
 
     // A daemon wakes up while its lease still runs. It is cut off, and finds the copies of a token in its sockets.

@@ -73,6 +73,7 @@ internal sealed partial class Plot(World world, Faults faults)
         Chance.Of(Fault.CutOff, Fault.DaemonStallsCutOff, Fault.DaemonStops, Fault.Kill, Fault.Suspend),
         Chance.Of(Fault.CallIsCancelled, Fault.SuspendBeforeTask, Chance.Of(Enum.GetValues<Fault>())),
         .. setup.Reloaded == setup.Configuration.Timing ? [] : new[] { Fault.Reload, Fault.DaemonStops },
+        .. setup.ChangesNodeList ? new[] { Fault.NodeAdded, Fault.NodeRemoved, Fault.NodeReplaced } : [],
         .. setup.PacemakerStart is null ? []
             : new[] { Chance.Of(Fault.ResourceMoved, Fault.PacemakerRestarts, Fault.KeyIsUnreadable) },
         .. Enumerable.Range(0, Chance.Of(2, 4, 8, 30)).Select(static _ => Chance.Of(Enum.GetValues<Fault>())),
@@ -86,7 +87,7 @@ internal sealed partial class Plot(World world, Faults faults)
         }
     }
 
-    private Task UntilWellAsync() => UntilAsync(() => world.Checker.IsWell);
+    private Task UntilWellAsync() => UntilAsync(() => world.Checker.IsWell && !Administrator.IsBusy);
 
     // Faults that are too short to stop the work one by one, but shift every step of the library.
     private async Task DrizzleAsync()
@@ -186,6 +187,7 @@ internal sealed partial class Plot(World world, Faults faults)
         Cluster.Network.LoseTokens(0);
         world.Processes.ForEach(static process => process.ForgetWantedPause());
         Cluster.Disturb();
+        await UntilAsync(() => !Administrator.IsBusy);
         await UntilAsync(() => Scheduler.Now > faults.RepairedAt + Glance + Glance && world.Checker.IsWell);
         if (world.Setup.HasHosts || Chance.OneIn(6))
         {

@@ -15,11 +15,20 @@ internal sealed class Setup
         Lack lack = option == VoteOption.None && Chance.OneIn(8)
             ? Chance.Of(Lack.NodeList, Lack.Record, Lack.Statistics)
             : Lack.None;
-        Configuration = new Configuration(nodes, timing, option, lack, option == VoteOption.Device && Chance.OneIn(4));
-        Reloaded = timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
+        bool isDeviceDown = option == VoteOption.Device && Chance.OneIn(4);
+        Configuration = new Configuration(NodeSet.UpTo(nodes), timing, option, lack, isDeviceDown);
+        ChangesNodeList = nodes is >= 3 and <= 5 && option == VoteOption.None && lack == Lack.None
+            && timing.Token.TotalSeconds < 5 && Chance.OneIn(2);
+        MostNodes = ChangesNodeList ? Math.Max(5, nodes + 1) : nodes;
+        Reloaded = !ChangesNodeList && timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
             ? timing.Times(Chance.Of(0.8, timing.Token.TotalSeconds >= 3 ? 0.4 : 0.8, 1.25))
             : timing;
-        (Shortest, Longest) = Reloaded.Token < timing.Token ? (Reloaded, timing) : (timing, Reloaded);
+
+        // While a node is replaced, the list can have one node less than three, or one more than before.
+        IEnumerable<Timing> timings = ChangesNodeList
+            ? Enumerable.Range(2, MostNodes).Select(count => With(NodeSet.UpTo(count)).Timing)
+            : [timing, Reloaded];
+        Timings = [.. timings.Distinct().OrderBy(static one => one.Token)];
         MinLeaseRemaining = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Shortest.Retransmit * 2.7);
 
         ShortestPairInterval =
@@ -29,7 +38,8 @@ internal sealed class Setup
         Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
             [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
             [QuorumAssurance.Leased, QuorumAssurance.Live, QuorumAssurance.Live, QuorumAssurance.None]);
-        if (HasElection && Configuration.AllowsLeases && (nodes == 2 ? !Chance.OneIn(3) : Chance.OneIn(4)))
+        if (HasElection && Configuration.AllowsLeases && !ChangesNodeList
+            && (nodes == 2 ? !Chance.OneIn(3) : Chance.OneIn(4)))
         {
             PacemakerStart = nodes > 2 && Chance.OneIn(3) ? Chance.Seconds(5, 25) : TimeSpan.Zero;
         }
@@ -59,12 +69,20 @@ internal sealed class Setup
 
     public Configuration Configuration { get; }
 
-    // The timeouts that a reload brings, and the shorter and the longer of the two.
+    // Whether the administrator adds, removes and replaces nodes, and up to how many.
+    public bool ChangesNodeList { get; }
+
+    public int MostNodes { get; }
+
+    // The timeouts that a reload brings.
     public Timing Reloaded { get; }
 
-    public Timing Shortest { get; }
+    // All that a node can have in this seed, the shortest first.
+    public Timing[] Timings { get; }
 
-    public Timing Longest { get; }
+    public Timing Shortest => Timings[0];
+
+    public Timing Longest => Timings[^1];
 
     // What a lease has left just before it is renewed, at the least. A grace must be shorter.
     public TimeSpan MinLeaseRemaining { get; }
@@ -134,6 +152,15 @@ internal sealed class Setup
     // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
     // election has waited for a leader that hangs.
     public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9) + LongestDuration;
+
+    // The file with another node list. The default timeouts follow the number of nodes. Other files switch that off.
+    public Configuration With(NodeSet nodes) => Configuration with
+    {
+        All = nodes,
+        Timing = Configuration.Timing == Timing.Default(Configuration.Nodes)
+            ? Timing.Default(nodes.Count)
+            : Configuration.Timing,
+    };
 
     public override string ToString() =>
         $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, "

@@ -3,19 +3,19 @@ using Quorum.Managed.Protocol.Cmap;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// A connection to cmap, with one list of keys and one tracker at a time: protocol-docs/cmap.md.
+// A connection to cmap, with one list of keys at a time: protocol-docs/cmap.md.
 internal sealed class CmapSession(Client client, Daemon daemon) : Session(client, daemon, Service.Cmap)
 {
+    private readonly List<ReceivedCmapTrackAdd> _trackers = [];
     private CmapMap _map = CmapMap.Configuration;
-    private Queue<string> _listed = [];
-    private ReceivedCmapTrackAdd? _tracker;
+    private (string Prefix, string Last) _listed = ("", "");
 
     public void TellChange(string key)
     {
-        if (_tracker is { } tracker && key.StartsWith(tracker.Name, StringComparison.Ordinal))
+        foreach (ReceivedCmapTrackAdd one in _trackers.Where(one => key.StartsWith(one.Name, StringComparison.Ordinal)))
         {
             CmapValue value = CmapValue.Of("");
-            Tell(new CmapChangedEvent(tracker.Tag, key, CmapChanges.Modified, value, value).WriteTo);
+            Tell(new CmapChangedEvent(one.Tag, key, CmapChanges.Modified, value, value).WriteTo);
         }
     }
 
@@ -38,20 +38,19 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
 
         if (id == CmapIterNextRequest.Id)
         {
-            return (_listed.TryDequeue(out string? key) && Find(key) is { } value
+            return (NextKey() is { } key && Find(key) is { } value
                 ? new CmapIterNextResponse(CorosyncError.Ok, new(key, value.Type, (ulong)value.ToBytes().Length))
                 : new CmapIterNextResponse(CorosyncError.NoSections)).WriteTo(answer);
         }
 
         if (id == CmapIterInitRequest.Id)
         {
-            string prefix = CmapIterInitRequest.Read(request).Prefix;
-            _listed = new(Daemon.Keys.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
+            _listed = (CmapIterInitRequest.Read(request).Prefix, "");
         }
 
         if (id == ReceivedCmapTrackAdd.Id)
         {
-            _tracker = ReceivedCmapTrackAdd.Read(request);
+            _trackers.Add(ReceivedCmapTrackAdd.Read(request));
             if (Client == Client.Process.MonitorClient)
             {
                 BeginsToServe(Tests.Purpose.Names);
@@ -61,7 +60,18 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
         HasWorked |= id == CmapIterFinalizeRequest.Id;
         return id == CmapIterFinalizeRequest.Id
             ? new StatusResponse(id, CorosyncError.Ok).WriteTo(answer)
-            : new CmapHandleResponse(id, CorosyncError.Ok, 1).WriteTo(answer);
+            : new CmapHandleResponse(id, CorosyncError.Ok, (ulong)_trackers.Count + 1).WriteTo(answer);
+    }
+
+    // A reload can add and delete keys while they are listed.
+    private string? NextKey()
+    {
+        string? next = (_map == CmapMap.Statistics ? Daemon.KnetKeys : Daemon.Keys.Keys)
+            .Where(key => key.StartsWith(_listed.Prefix, StringComparison.Ordinal)
+                && string.CompareOrdinal(key, _listed.Last) > 0)
+            .Min(StringComparer.Ordinal);
+        _listed.Last = next ?? _listed.Last;
+        return next;
     }
 
     private CmapValue? Find(string key)
@@ -90,6 +100,7 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
             Daemon.Node.Cluster.Note(Occasion.KeyIsMissed, Daemon.Node);
         }
 
-        return Daemon.Keys.TryGetValue(key, out CmapValue value) ? value : default(CmapValue?);
+        return key is "runtime.votequorum.ev_barrier" ? CmapValue.Of((uint)Daemon.Votes.Barrier)
+            : Daemon.Keys.TryGetValue(key, out CmapValue value) ? value : default(CmapValue?);
     }
 }

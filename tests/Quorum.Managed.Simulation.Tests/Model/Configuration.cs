@@ -59,15 +59,17 @@ internal enum Lack
     Statistics,
 }
 
-// corosync.conf, the same on all nodes.
+// One corosync.conf. All: its node list.
 internal sealed record Configuration(
-    int Nodes, Timing Timing, VoteOption Option = VoteOption.None, Lack Lack = Lack.None, bool IsDeviceDown = false)
+    NodeSet All, Timing Timing, VoteOption Option = VoteOption.None, Lack Lack = Lack.None, bool IsDeviceDown = false)
 {
+    public const string OwnPosition = "nodelist.local_node_pos";
+
+    public int Nodes => All.Count;
+
     public bool IsOld => Lack is Lack.Record or Lack.Statistics;
 
     public bool AllowsLeases => Option != VoteOption.NoProvider && Lack is Lack.None or Lack.Record;
-
-    public NodeSet All { get; } = NodeSet.Of(Enumerable.Range(1, Nodes));
 
     public int AllVotes => VotesOf(All) + (Option == VoteOption.Device ? 1 : 0);
 
@@ -75,24 +77,25 @@ internal sealed record Configuration(
 
     public int VotesOf(NodeSet nodes) => nodes.Count + (Option == VoteOption.UnequalVotes && nodes.Has(1) ? 1 : 0);
 
-    // Whether no other side of the cluster can say the same of itself. A quorum device has no part in that.
-    public bool IsExclusive(NodeSet nodes) => 2 * VotesOf(nodes) > VotesOf(All)
+    // Whether no other side of the cluster can say the same of itself. A quorum device has no part in that, and neither
+    // has a node that is not listed.
+    public bool IsExclusive(NodeSet nodes) => 2 * VotesOf(nodes & All) > VotesOf(All)
         || (2 * VotesOf(nodes) == AllVotes && Option == VoteOption.TieBreaker && nodes.Has(1));
 
-    public Dictionary<string, CmapValue> KeysOf(int node, Timing timing)
+    public Dictionary<string, CmapValue> KeysOf(int node)
     {
         Dictionary<string, CmapValue> keys = new(StringComparer.Ordinal)
         {
-            ["nodelist.local_node_pos"] = CmapValue.Of((uint)node - 1),
-            ["runtime.config.totem.token"] = Milliseconds(timing.Token),
-            ["runtime.config.totem.consensus"] = Milliseconds(timing.Consensus),
-            ["runtime.config.totem.token_retransmit"] = Milliseconds(timing.Retransmit),
-            ["runtime.config.totem.hold"] = Milliseconds(timing.Hold),
+            [OwnPosition] = CmapValue.Of((uint)(NodeSet.UpTo(node) & All).Count - 1),
+            ["runtime.config.totem.token"] = Milliseconds(Timing.Token),
+            ["runtime.config.totem.consensus"] = Milliseconds(Timing.Consensus),
+            ["runtime.config.totem.token_retransmit"] = Milliseconds(Timing.Retransmit),
+            ["runtime.config.totem.hold"] = Milliseconds(Timing.Hold),
         };
-        foreach (NodeId id in Lack == Lack.NodeList ? [] : All.Ids)
+        foreach ((int position, NodeId id) in (Lack == Lack.NodeList ? [] : All.Ids).Index())
         {
-            keys[$"nodelist.node.{id.Value - 1}.nodeid"] = CmapValue.Of(id.Value);
-            keys[$"nodelist.node.{id.Value - 1}.name"] = CmapValue.Of(NameOf((int)id.Value));
+            keys[$"nodelist.node.{position}.nodeid"] = CmapValue.Of(id.Value);
+            keys[$"nodelist.node.{position}.name"] = CmapValue.Of(NameOf((int)id.Value));
         }
 
         if (Nodes == 5)
@@ -106,6 +109,12 @@ internal sealed record Configuration(
         Add(VoteOption.UnequalVotes, "nodelist.node.0.quorum_votes", CmapValue.Of(2u));
         Add(VoteOption.Device, "quorum.device.model", CmapValue.Of("net"));
         Add(VoteOption.Device, "quorum.device.votes", CmapValue.Of(1u));
+        if (!IsOld)
+        {
+            // It shows that the statistics may be listed.
+            keys["runtime.config.totem.cancel_token_hold_on_retransmit"] = CmapValue.Of(0u);
+        }
+
         if (Lack == Lack.Statistics)
         {
             keys[Protocol.Cmap.OldDaemonProbeRequest.Key] = CmapValue.Of(1u);

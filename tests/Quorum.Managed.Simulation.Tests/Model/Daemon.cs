@@ -30,7 +30,7 @@ internal sealed class Daemon
     public Daemon(Node node)
     {
         Node = node;
-        Keys = node.Cluster.Configuration.KeysOf(node.Id, node.Timing);
+        Keys = node.Configuration.KeysOf(node.Id);
         Totem = new Totem(this, node);
         Votes = new VoteQuorum(this);
         Groups = new Groups(this);
@@ -51,6 +51,9 @@ internal sealed class Daemon
 
     // The configuration map of cmap.
     public Dictionary<string, CmapValue> Keys { get; }
+
+    // Whether it has refused its last reload.
+    public bool HasRefused => !Keys.ContainsKey(Configuration.OwnPosition);
 
     public List<Session> Sessions { get; } = [];
 
@@ -207,14 +210,47 @@ internal sealed class Daemon
         Scheduler.After(time, () => Wake(time));
     }
 
+    // corosync-cfgtool -R: each member of the ring reads its own file.
+    public void ReloadAll() => Totem.Send(static member => member.Reload());
+
+    // protocol-docs/cmap.md, "A refused reload".
     public void Reload()
     {
-        foreach ((string key, CmapValue value) in Node.Cluster.Configuration.KeysOf(Node.Id, Node.Timing))
+        bool isRefused = Node.RefusedFile is not null;
+        Dictionary<string, CmapValue> keys = (Node.RefusedFile ?? Node.File).KeysOf(Node.Id);
+        Story.Tell($"{Node} {(isRefused ? "refuses" : "accepts")} a file with {(Node.RefusedFile ?? Node.File).All}");
+        foreach (string key in Keys.Keys.Where(IsOfFile).Except(keys.Keys).Append(Configuration.OwnPosition).ToArray())
+        {
+            Keys.Remove(key);
+            Each<CmapSession>(session => session.TellChange(key));
+        }
+
+        Keys["config.reload_status"] = CmapValue.Of((uint)(isRefused ? CorosyncError.InvalidParam : CorosyncError.Ok));
+        Node.Cluster.Disturb();
+        if (isRefused)
+        {
+            Node.RefusedAt = Scheduler.Now;
+            Node.JudgeRing();
+            return;
+        }
+
+        foreach ((string key, CmapValue value) in keys)
         {
             Keys[key] = value;
         }
 
+        Node.TakeFile();
         Rename();
+
+        // What a reload does to the expected votes is measured only without options.
+        if (Node.Configuration is { Option: VoteOption.None, Lack: Lack.None })
+        {
+            Votes.Reload();
+        }
+
+        Node.JudgeRing();
+
+        static bool IsOfFile(string key) => key.Split('.')[0] is "nodelist" or "quorum";
     }
 
     // The first node gets the name that corosync.conf has now.
@@ -251,6 +287,10 @@ internal sealed class Daemon
         }
     }
 
+    // knet has keys for each node of the accepted list.
+    public IEnumerable<string> KnetKeys =>
+        Node.Configuration.All.Ids.Select(static id => $"stats.knet.node{id}.link0.enabled");
+
     public CmapValue? Statistic(string key) => key switch
     {
         "stats.srp.orf_token_rx" => CmapValue.Of(Totem.Counters.Tokens),
@@ -262,11 +302,12 @@ internal sealed class Daemon
             CmapValue.Of((ulong)stall.End.ToUnixTimeMilliseconds()),
         "stats.schedmiss.0.delay" when _recordedStall is { } stall =>
             CmapValue.FromBytes(CmapValueType.F32, BitConverter.GetBytes((float)stall.Length.TotalMilliseconds)),
-        _ => default(CmapValue?),
+        _ => KnetKeys.Contains(key, StringComparer.Ordinal) ? CmapValue.Of(1u) : default(CmapValue?),
     };
 
     public void BeginSynchronisation(NodeSet joined, NodeSet left)
     {
+        Votes.NoteQuorum();
         (_synchronisesSince, IsSynchronising) = (IsSynchronising ? _synchronisesSince : Scheduler.Now, true);
         Node.Cluster.Disturb();
         Groups.NoteLeft(left);
@@ -278,13 +319,14 @@ internal sealed class Daemon
     {
         GroupMember[] processes = [.. RingMates.SelectMany(static member => member.Groups.Local)];
         bool wasAnyQuorate = RingMates.Any(static member => member.Votes.IsQuorate);
-        return daemon => daemon.EndSynchronisation(processes, wasAnyQuorate);
+        int? expected = RingMates.FirstOrDefault(static member => member.Votes.WasQuorate)?.Votes.Expected;
+        return daemon => daemon.EndSynchronisation(processes, wasAnyQuorate, expected);
     }
 
     public void Each<T>(Action<T> action)
         where T : Session => Array.ForEach([.. Sessions.OfType<T>()], action);
 
-    private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate)
+    private void EndSynchronisation(GroupMember[] processes, bool wasAnyQuorate, int? expectedByQuorate)
     {
         IsListening |= Votes.Ring is null;
         if (Scheduler.Now - _synchronisesSince > TimeSpan.FromSeconds(0.4))
@@ -296,7 +338,7 @@ internal sealed class Daemon
         (IsSynchronising, ServesSince) = (false, Scheduler.Now);
         Node.Cluster.Disturb();
         Groups.Synchronise(processes);
-        Votes.Synchronise(wasAnyQuorate);
+        Votes.Synchronise(wasAnyQuorate, expectedByQuorate);
         Each<Session>(static session => session.Serve());
     }
 

@@ -39,6 +39,8 @@ internal sealed class Network(Cluster cluster)
 
     public void LoseTokens(int count, Action? struck = null) => _tokensToLose = (count, struck);
 
+    public bool ListEachOther(int one, int other) => cluster[one].Links.Has(other) && cluster[other].Links.Has(one);
+
     public void Send(Packet packet, int receiver, TimeSpan delay = default)
     {
         if (packet is Token && _tokensToLose.Count > 0)
@@ -65,7 +67,8 @@ internal sealed class Network(Cluster cluster)
 
     private void Arrive(Packet packet, int receiver)
     {
-        if (cluster[receiver].Daemon is not { } daemon || Strike(LinkEffect.Drops, packet, receiver) is not null)
+        if (cluster[receiver].Daemon is not { } daemon || !ListEachOther(packet.Sender, receiver)
+            || Strike(LinkEffect.Drops, packet, receiver) is not null)
         {
             return;
         }

@@ -16,7 +16,11 @@ internal readonly record struct NodeSet(int Bits)
 
     public static NodeSet operator -(NodeSet one, NodeSet other) => new(one.Bits & ~other.Bits);
 
+    public static NodeSet operator &(NodeSet one, NodeSet other) => new(one.Bits & other.Bits);
+
     public static NodeSet Of(int node) => new(1 << node);
+
+    public static NodeSet UpTo(int node) => Of(Enumerable.Range(1, node));
 
     public static NodeSet Of(IEnumerable<int> nodes) => new(nodes.Sum(static node => 1 << node));
 

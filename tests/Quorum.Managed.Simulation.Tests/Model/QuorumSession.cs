@@ -5,6 +5,8 @@ namespace Quorum.Managed.Simulation.Tests;
 // A connection to the quorum service: protocol-docs/quorum-messages.md. It notes in its client what it has said.
 internal sealed class QuorumSession(Client client, Daemon daemon) : Session(client, daemon, Service.Quorum)
 {
+    // The rings that it has reported, the oldest first.
+    private readonly List<Ring> _reported = [];
     private bool _tracks;
 
     // Model V0 has no node lists.
@@ -30,11 +32,14 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
 
     public bool HasConfirmed => ConfirmedAt is not null;
 
+    public Ring? RingBefore(Ring ring) => _reported.ElementAtOrDefault(_reported.LastIndexOf(ring) - 1);
+
     public void TellNodes(NodeSet joined, NodeSet left)
     {
         Ring ring = Daemon.Totem.Ring;
         if (_tracks && !_isV0)
         {
+            Report(ring);
             Client.Listed = (ring, Scheduler.Now);
             Client.RingOfLoss = left.Count > 0 ? ring.Sequence : Client.RingOfLoss;
             Tell(
@@ -58,6 +63,7 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (_tracks)
         {
             bool isQuorate = Daemon.Votes.IsQuorate;
+            Report(ring);
             Client.Listed = _isV0 ? (ring, Scheduler.Now) : Client.Listed;
             Client.HasHeardNo |= !isQuorate;
             Tell(
@@ -127,6 +133,14 @@ internal sealed class QuorumSession(Client client, Daemon daemon) : Session(clie
         if (_tracks)
         {
             Refuse();
+        }
+    }
+
+    private void Report(Ring ring)
+    {
+        if (!(_reported.LastOrDefault()?.Sequence >= ring.Sequence))
+        {
+            _reported.Add(ring);
         }
     }
 

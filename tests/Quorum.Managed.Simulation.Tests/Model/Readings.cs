@@ -5,6 +5,9 @@ internal sealed class Readings
 {
     public Moment? VotesAt { get; set; }
 
+    // Whether that reading had them.
+    public bool HasVotes { get; set; }
+
     public bool KnowsTiming { get; set; }
 
     // Whether a reading of the whole configuration has ever had no votes.

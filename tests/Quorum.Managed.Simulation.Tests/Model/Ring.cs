@@ -6,6 +6,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class Ring(ulong sequence, NodeSet members)
 {
     private readonly Moment[] _passedAt = new Moment[10];
+    private readonly Moment _proposedAt = Scheduler.Now;
     private Moment _lastPassAt;
     private Moment _gapEndedAt;
 
@@ -14,6 +15,12 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     public NodeSet Members => members;
 
     public RingId Id => new(new NodeId((uint)members.Lowest), sequence);
+
+    // Whether it has had the majority, by the list of any of its members.
+    public bool IsExclusive { get; set; }
+
+    // Whether the machine of one of its members has been retired.
+    public bool HasLostMachine { get; set; }
 
     // How long its members need to finish it, if nothing is lost.
     public TimeSpan TimeToCommit { get; } = Chance.Milliseconds(0, Chance.Of(20, 80));
@@ -36,6 +43,9 @@ internal sealed class Ring(ulong sequence, NodeSet members)
 
     // The longest consensus timeout under which its token went round. A later reload makes no lease of it longer.
     public TimeSpan Consensus { get; private set; }
+
+    // The numbers do not show that, because a new machine knows none.
+    public bool IsOlderThan(Ring other) => _proposedAt < other._proposedAt;
 
     // The last time at which its token had stood still for longer than on an idle ring.
     public Moment LastGapAt(Timing timing) =>

@@ -235,7 +235,7 @@ internal sealed class Totem
 
     private void SendJoin()
     {
-        Cluster.Network.Broadcast(new Join(_node.Id, _node.RingSequence, _known, _failed), Cluster.Configuration.All);
+        Cluster.Network.Broadcast(new Join(_node.Id, _node.RingSequence, _known, _failed), _node.Configuration.All);
         _join.Set(JoinInterval);
     }
 
@@ -320,16 +320,16 @@ internal sealed class Totem
         }
 
         ring.Entered += Self;
-        _node.LastExclusiveRing = Cluster.Configuration.IsExclusive(ring.Members) ? ring : _node.LastExclusiveRing;
+        _node.JudgeRing();
         _daemon.BeginSynchronisation(joined: ring.Members - stayed, left: before.Members - stayed);
         Cluster.Note(Occasion.RingEntered, _node);
     }
 
     private void LookForOthers()
     {
-        if (IsOperational && _node.Id == Ring.Members.Lowest && Ring.Members != Cluster.Configuration.All)
+        if (IsOperational && _node.Id == Ring.Members.Lowest && !Ring.Members.HasAll(_node.Configuration.All))
         {
-            Cluster.Network.Broadcast(new MergeDetect(_node.Id), Cluster.Configuration.All - Ring.Members);
+            Cluster.Network.Broadcast(new MergeDetect(_node.Id), _node.Configuration.All - Ring.Members);
             _merge.Set(MergeInterval);
         }
     }

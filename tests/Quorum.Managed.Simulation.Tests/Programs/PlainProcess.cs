@@ -92,6 +92,8 @@ internal sealed class PlainProcess : UserProcess
 
     protected override void Stop()
     {
+        // A second call can begin and return while the first one is held up.
+        bool isFirst = StoppingSince is null;
         base.Stop();
         if (_onlyDisposes && HasStarted)
         {
@@ -103,7 +105,10 @@ internal sealed class PlainProcess : UserProcess
         }
 
         _stop.Cancel();
-        _ = _stopReturned.TrySetResult();
+        if (isFirst)
+        {
+            _stopReturned.SetResult();
+        }
     }
 
     private void Cancel(Job job, CancellationTokenSource? call)

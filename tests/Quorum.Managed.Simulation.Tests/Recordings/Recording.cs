@@ -38,7 +38,7 @@ internal sealed record Recording(string Fault, List<Reading> Readings)
         foreach ((int seed, Recording real) in Parse(lines).Index())
         {
             World.Begin(seed);
-            Cluster cluster = new(new Configuration(Number(head[1]), Timing.Of(Number(head[3]))));
+            Cluster cluster = new(new Configuration(NodeSet.UpTo(Number(head[1])), Timing.Of(Number(head[3]))));
             Scheduler.RunUntil(Scheduler.Now + Chance.Seconds(3, 4));
             Console.WriteLine($"fault {real.Fault}");
             Scheduler.After(TimeSpan.FromSeconds(2), () => Apply(real.Fault.Split(" | "), cluster));

@@ -30,6 +30,12 @@ internal static class Command
             return 0;
         }
 
+        if (arguments is [ListStory.Argument, var stories])
+        {
+            ListStory.PlayOnModel(stories);
+            return 0;
+        }
+
         // For Planted/draw.sh.
         if (arguments is [Draw.Argument, var seed, var drawn, var src, var kinds])
         {
@@ -123,7 +129,7 @@ internal static class Command
         Tally tally = total.Tally;
         Console.WriteLine(
             $"{tally.DuringWork} faults struck while work ran, and {tally.NearLeaseEnd} in the last 0.3 s of a lease. "
-            + $"{tally.EarlyEnds} seeds ended early.");
+            + $"{tally.NewLists} seeds changed the nodes, and {tally.EarlyEnds} ended early.");
         Console.WriteLine(total);
         return total.Violations == 0 ? 0 : 1;
     }

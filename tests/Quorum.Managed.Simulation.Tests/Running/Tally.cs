@@ -7,19 +7,22 @@ namespace Quorum.Managed.Simulation.Tests;
 // DuringWork: faults that struck while work ran that had not been told to stop.
 // NearLeaseEnd: faults that struck in the last 0.3 s of a lease.
 // EarlyEnds: seeds that Verdict.EndEarly has ended.
-internal readonly record struct Tally(long Faults, long DuringWork, long NearLeaseEnd, long EarlyEnds)
+// NewLists: seeds in which the administrator has added, removed or replaced a node, or has tried to.
+internal readonly record struct Tally(
+    long Faults, long DuringWork, long NearLeaseEnd, long EarlyEnds, long NewLists = 0)
 {
     public static Tally operator +(Tally one, Tally other) => new(
         one.Faults + other.Faults,
         one.DuringWork + other.DuringWork,
         one.NearLeaseEnd + other.NearLeaseEnd,
-        one.EarlyEnds + other.EarlyEnds);
+        one.EarlyEnds + other.EarlyEnds,
+        one.NewLists + other.NewLists);
 
     public static Tally Parse(string text)
     {
         long[] counts = [.. text.Split(' ').Select(static count => long.Parse(count, CultureInfo.InvariantCulture))];
-        return new Tally(counts[0], counts[1], counts[2], counts[3]);
+        return new Tally(counts[0], counts[1], counts[2], counts[3], counts[4]);
     }
 
-    public override string ToString() => $"{Faults} {DuringWork} {NearLeaseEnd} {EarlyEnds}";
+    public override string ToString() => $"{Faults} {DuringWork} {NearLeaseEnd} {EarlyEnds} {NewLists}";
 }

@@ -27,6 +27,7 @@ internal sealed class World
 
         Checker = new Checker(this);
         Pacemaker = new Pacemaker(this);
+        Administrator = new Administrator(this);
         Cluster.Happened += AuditAtNewRing;
         if (Setup.PacemakerStart is { } start)
         {
@@ -41,6 +42,8 @@ internal sealed class World
     public Checker Checker { get; }
 
     public Pacemaker Pacemaker { get; }
+
+    public Administrator Administrator { get; }
 
     // Those that live.
     public List<UserProcess> Processes { get; } = [];
@@ -104,6 +107,7 @@ internal sealed class World
         }
 
         Tally tally = faults.Tally with { EarlyEnds = Verdict.HasEndedEarly ? 1 : 0 };
+        tally = tally with { NewLists = Math.Sign(world.Administrator.Changes) };
         return new Outcome(seed, tally, Scheduler.Hash, Verdict.Violation);
     }
 
@@ -153,10 +157,30 @@ internal sealed class World
         Cluster.Disturb();
         return () =>
         {
-            node.IsOn = true;
+            node.IsOn = !node.IsRetired;
             node.Machine.Boot();
             node.StartDaemon();
         };
+    }
+
+    // A new machine, with its program.
+    public void SwitchOn(Node node)
+    {
+        Story.Tell($"a new machine starts as {node}");
+        Cluster.Nodes = [.. Cluster.Nodes.Append(node).OrderBy(static one => one.Id)];
+        node.StartDaemon();
+        Cluster.Disturb();
+        StartLater(node, Chance.Seconds(0, 1));
+    }
+
+    // It never comes back.
+    public void Retire(Node node)
+    {
+        Story.Tell($"{node} is switched off for good");
+        node.IsRetired = true;
+        PowerOff(node);
+        node.ExclusiveRings.ForEach(static ring => ring.HasLostMachine = true);
+        Cluster.Nodes = [.. Cluster.Nodes.Where(one => one != node)];
     }
 
     // The time between a new ring and its notification is too short for the regular audits.
@@ -178,6 +202,11 @@ internal sealed class World
         Checker.NoteChange(time);
         Scheduler.After(time, () =>
         {
+            if (node.IsRetired)
+            {
+                return;
+            }
+
             if (!node.IsOn || node.Machine.IsAsleep)
             {
                 StartLater(node, TimeSpan.FromSeconds(0.3));

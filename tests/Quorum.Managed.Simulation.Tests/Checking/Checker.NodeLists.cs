@@ -1,0 +1,87 @@
+namespace Quorum.Managed.Simulation.Tests;
+
+// What is promised while the node list changes, and what is not: docs/guarantees.md, "What a lease rests on".
+internal sealed partial class Checker
+{
+    // The quorum service does not report a reload, so a monitor reads the node list every 10 s.
+    private static readonly TimeSpan TimeToReadList = TimeSpan.FromSeconds(10.5);
+
+    // Until when another leader may overlap with one of this node, because the others do not list it.
+    private readonly Dictionary<Node, Moment> _overlookedUntil = [];
+
+    // The newest ring whose number a monitor has given as its fencing token.
+    private Ring? _tokenRing;
+
+    // A program that has read the accepted list keeps it. Any other one waits for the next accepted reload.
+    public void LosesVotes(Client client)
+    {
+        UserProcess process = client.Process;
+        Require(
+            process.Node.RefusedAt is not null, $"{process} complains of a refused reload, and there has been none");
+        Require(
+            client == process.SecondClient || (client.IsElection && HasManyMonitors)
+                || !(client.Readings.VotesAt > process.Node.ReloadedAt + LongestPause && client.Readings.HasVotes),
+            $"{process} has read the accepted node list, and forgets it after a refused reload");
+
+        Cluster.Disturb(TimeToReadList);
+    }
+
+    // docs/maintenance.md: a list of two nodes stops an elected leader.
+    private void NoteListsOfTwo()
+    {
+        if (world.Setup is { ChangesNodeList: true, HasElection: true }
+            && Cluster.Daemons.Any(static daemon => daemon.Node.Configuration.Nodes == 2))
+        {
+            Cluster.Disturb(TimeToReadList);
+        }
+    }
+
+    // Whether all nodes have been members since this ring was formed, and so have those of the ring before.
+    private static bool MissesNobody(Client client, Ring ring) => client.Process.Node.LastPartialRing != ring
+        && ring.Members.HasAll(client.Tracker?.RingBefore(ring)?.Members ?? default);
+
+    // Whether this client need not wait for the nodes of an older ring. Its own node has since been in a ring with all
+    // nodes that it knows of, and without those. A monitor that was told of their loss in that ring still waits.
+    private bool MayOverlook(Lease lease, Ring older) =>
+        lease.Process.Node.LastWholeRing is { } whole && older.IsOlderThan(whole)
+        && !whole.Members.HasAll(older.Entered - lease.Members)
+        && (HasManyMonitors || lease.Client.Tracker?.RingBefore(lease.Ring) is not { } before
+            || !before.Members.HasAll(older.Entered - lease.Members));
+
+    // Then any candidate of its ring can lead, because each believes another one that has led in that ring.
+    private void NoteOverlooked(Lease lease, Ring older)
+    {
+        Moment until = Moment.Later(older.WholeAt + world.Setup.LongestDuration, older.WholeAt + older.Consensus)
+            + LongestTerm;
+        if (lease.Client.IsElection && until > Now && MayOverlook(lease, older))
+        {
+            foreach (Node node in Cluster.Nodes.Where(node => (older.Entered - lease.Members).Has(node.Id)))
+            {
+                _overlookedUntil[node] = Moment.Later(_overlookedUntil.GetValueOrDefault(node), until);
+            }
+        }
+    }
+
+    private bool IsUnlisted(UserProcess one, UserProcess other) => one.Node != other.Node
+        && (_overlookedUntil.GetValueOrDefault(one.Node) > Now || _overlookedUntil.GetValueOrDefault(other.Node) > Now);
+
+    // A monitor's fencing token is the number of its ring. A machine that is retired takes the numbers that it knows
+    // with it.
+    private void CheckRingToken(UserProcess process, QuorumSnapshot snapshot)
+    {
+        if (snapshot.FencingToken is null)
+        {
+            return;
+        }
+
+        Ring? ring = process.Node.ExclusiveRings.FindLast(one => one.Sequence == snapshot.RingSequence);
+        Require(ring is not null, $"{process} has a fencing token without a majority");
+        if (ring is not null && _tokenRing?.IsOlderThan(ring) != false)
+        {
+            Require(
+                !(ring.Sequence <= _tokenRing?.Sequence) || _tokenRing!.HasLostMachine,
+                $"the fencing token of {process} in {ring} is not higher than that of {_tokenRing}");
+            _tokenRing = ring;
+        }
+    }
+}
