@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Quorum.Managed.Gateway.Tests;
 using Quorum.Managed.TestSupport;
 
@@ -12,6 +13,8 @@ namespace Quorum.Managed.Interop.Tests.Cluster;
 public sealed class RefusedReloadTests : CorosyncFixture
 {
     private const string Remedy = "Correct or restore corosync.conf on all nodes, and run 'corosync-cfgtool -R' again";
+
+    private const string Status = "config.reload_status";
 
     // Scripts for sed. Every release refuses a file in which a running node has another address.
     private const string ChangeAddress = @"s/(ring0_addr: [0-9.]*)\.2\b/\1.22/";
@@ -118,7 +121,7 @@ public sealed class RefusedReloadTests : CorosyncFixture
         await node.SucceedAsync("sed", "-Ei", ChangeAddress, FilesOf(cluster)[0]);
         await node.SucceedAsync(["sed", "-Ei", AddNode4, .. FilesOf(cluster)]);
         await cluster.Node(2).SucceedAsync("corosync-cfgtool", "-R");
-        await ShowsAsync(node, "config.reload_status", "= 7");
+        await ShowsAsync(node, Status, "= 7");
         await ShowsAsync(node, "runtime.votequorum.ev_barrier", "= 6");
 
         // A new ring makes it read the votes. Nodes 1 and 2 have four of the six.
@@ -176,6 +179,44 @@ public sealed class RefusedReloadTests : CorosyncFixture
     }
 
     [Test]
+    [NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
+    public async Task Candidate_whose_node_has_refused_a_new_node_waits_for_the_leader_there()
+    {
+        await using CorosyncCluster cluster =
+            await CorosyncCluster.StartAsync(new() { Nodes = 4, PrivateSharedMemory = true, Token = Three.Token });
+        string[] files = FilesOf(cluster)[..3];
+        await cluster.StopAsync(4);
+        await cluster.WaitMembersAsync([1, 2, 3], quorate: true);
+        await cluster.Node(1).SucceedAsync(["sed", "-E", "-i.four", Delete(4), .. files]);
+        await cluster.Node(1).SucceedAsync("corosync-cfgtool", "-R");
+        await Task.WhenAll(ShowsAsync(cluster.Node(2), Status, "= 1"), ShowsAsync(cluster.Node(3), Status, "= 1"));
+        await using NodeProcess refusing = Candidate(1);
+        await refusing.ReadUntilAsync(static line => line is "leads", Patience);
+
+        Array.ForEach(files, static file => File.Move(file + ".four", file, overwrite: true));
+        await cluster.Node(1).SucceedAsync("sed", "-Ei", ChangeAddress, files[0]);
+        await cluster.Node(2).SucceedAsync("corosync-cfgtool", "-R");
+        await ShowsAsync(cluster.Node(1), Status, "= 7");
+        await ShowsAsync(cluster.Node(1), "runtime.votequorum.ev_barrier", "= 4");
+
+        await cluster.PartitionAsync("1", "2 3 4");
+        await cluster.StartNodeAsync(4);
+        await using NodeProcess added = Candidate(4);
+        await added.ReadUntilAsync(static line => line is "leads", Patience);
+
+        // All nodes that node 1 lists are members then, and the leader on node 4 keeps working.
+        int said = refusing.Error.Length;
+        await cluster.PauseAsync(4);
+        await cluster.HealAsync();
+        await SaysAsync(refusing, "on a missing node|starting the command", after: said);
+        Assert.That(refusing.Error[said..], Does.Not.Contain("starting the command"));
+
+        NodeProcess Candidate(int id) => cluster.Node(id).Start(QuorumCli.Command(
+            "exec", "--restart", "--leader", "billing", "--lease-duration", "25s", "--",
+            "sh", "-c", "echo leads; read -r line"));
+    }
+
+    [Test]
     [Category(Lane.Gateways)]
     public async Task Gateway_names_the_refusal_and_keeps_what_it_has_read([Values] bool startsBefore)
     {
@@ -226,8 +267,18 @@ public sealed class RefusedReloadTests : CorosyncFixture
         return seen;
     }
 
-    private static Task SaysAsync(NodeProcess process, string text) =>
-        Wait.UntilAsync(() => process.Error.Contains(text, StringComparison.Ordinal), $"the words '{text}'");
+    // after: so many characters at the beginning do not count.
+    private static async Task SaysAsync(NodeProcess process, string pattern, int after = 0)
+    {
+        try
+        {
+            await Wait.UntilAsync(() => Regex.IsMatch(process.Error[after..], pattern), $"the words '{pattern}'");
+        }
+        catch (TimeoutException e)
+        {
+            Assert.Fail($"{e.Message} The process said:\n{process.Error}");
+        }
+    }
 
     private static async Task ShowsAsync(CorosyncNode node, string key, string text)
     {
