@@ -25,6 +25,6 @@ services:
       # Never add :z or :Z. They relabel the host's /dev/shm, which breaks other services of the node.
       - /dev/shm:/dev/shm
       # Never put a volume on a disk that only one node may mount, such as ext4 or XFS on a SAN or on DRBD. Data would
-      # be lost, even if Pacemaker moves the disk, because this container runs on every node.
-      # For such a disk, do not use these files: make the container an ordinary resource in the disk's Pacemaker group.
-      # If a volume is on any other mount, such as NFS, write its mount point into billing.service.
+      # be lost, even with an automount or if Pacemaker moves the disk, because this container runs on every node.
+      # For such a disk, do not use these files: see "A disk that only one node may mount" in the manual's pacemaker.md.
+      # If a volume is on any other mount, such as NFS, edit the line "ExecStartPre=ls" in billing.service.

@@ -7,14 +7,14 @@ import manual
 from cluster import REPOSITORY, until
 from images import DEBIAN, PAGE, start_engine
 from maintenance_cases import STEPS, create_leader_resource, hand_over_in_each_step
-from program import Program, script
+from program import LIKE_AN_AUTOMOUNT, Program, mount_data, script
 
 ENGINES = ("docker", "podman")
 KINDS = ("exec", "dotnet")
 FILES = {"docker": "compose.yaml", "podman": "billing.container"}
 # The containers have no other mount than /dev/shm, so the nodes mount their shared folder below it.
 SHARED = "/dev/shm/shared"
-MOUNT_CHECK = "ExecStartPre=mountpoint -q /srv/billing\n"
+MOUNT_CHECK = manual.line("docs/exec.md", "ExecStartPre=") + "\n"
 
 
 def for_each(*choices):
@@ -251,18 +251,20 @@ def test_container_reports_a_failure_and_outlives_lost_leadership_with_restart_o
     assert node.state("billing") == "inactive", node.journal("billing")
 
 
-@for_each(ENGINES)
-def test_container_with_the_recipe_for_data_waits_for_its_mount_and_mounts_nothing(cluster, engine):
+@for_each(ENGINES, ("folder", "automount"))
+def test_container_with_the_recipe_for_data_waits_for_its_mount_and_mounts_nothing(cluster, engine, mount_point):
     [node] = cluster.boot(1)
     container = Container(cluster, engine, stop_time=0, has_data=True).make_image("exec")
     container.replace("billing.container", f"#{MOUNT_CHECK}", MOUNT_CHECK)
     node.run("mkdir -p {/root/far,/srv/billing}/'our data'; touch '/root/far/our data/rows'")
+    if mount_point == "automount":
+        node.run(f"{LIKE_AN_AUTOMOUNT}; mkdir '/srv/billing/our data'")
     # Podman's unit would mount what /etc/fstab lists.
     if engine == "docker":
         node.run("echo /root/far /srv/billing none bind,noauto >>/etc/fstab; systemctl daemon-reload")
     container.start("--no-block")
-    container.expect_waiting_for_mount(node, "/srv/billing")
-    node.run("mount --bind /root/far /srv/billing")
+    container.expect_waiting_for_mount(node)
+    mount_data(node)
     container.until_started(node)
     node.run(f"{engine} exec billing sh -c 'test -e /data/rows'")
 

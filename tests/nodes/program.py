@@ -2,6 +2,7 @@
 from collections import namedtuple
 from contextlib import contextmanager
 
+import manual
 from cluster import until
 
 Event = namedtuple("Event", "time node what token")
@@ -17,6 +18,13 @@ while :; do sleep infinity & wait; done
 """
 # All processes of a program inherit the lock, and all nodes share one kernel.
 LOCK = "exec 9<{log}; flock --nonblock 9 || say overlap"
+# A container can have no automount. Like this empty file system, an automount is a mount point without the data.
+LIKE_AN_AUTOMOUNT = "mount -t tmpfs none /srv/billing"
+
+
+def mount_data(node):
+    """Mounts /root/far as the data, and creates the file that the units look for."""
+    node.run("mount --bind /root/far /srv/billing\n" + manual.block("docs/exec.md", "touch /srv/billing"))
 
 
 def script(log, stop_time, ready="", is_leader=True):
@@ -61,11 +69,12 @@ class Program:
     def expect_running(self, node, step):
         assert node.state(self.unit) == "active", f"{self.unit} stays stopped after {step}"
 
-    def expect_waiting_for_mount(self, node, folder):
+    def expect_waiting_for_mount(self, node):
         """The unit must keep trying, although systemd's default is to give up after five starts."""
         until(lambda: self.events() or int(node.show(self.unit, "NRestarts")) > 5, f"{self.unit} keeps trying")
-        assert not node.succeeds(f"mountpoint {folder}"), f"{folder} was mounted"
         assert not self.events(), f"{self.unit} runs its program without its data"
+        assert not node.succeeds("findmnt /srv/billing | grep /root/far"), "the data was mounted"
+        assert "/srv/billing" in node.journal(self.unit), f"the journal of {self.unit} does not say what is missing"
 
     @contextmanager
     def handover(self, step, finishes=True):

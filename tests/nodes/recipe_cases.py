@@ -4,9 +4,10 @@ import shutil
 
 import manual
 from cluster import REPOSITORY, until
-from program import Program
+from program import LIKE_AN_AUTOMOUNT, Program, mount_data
 
 BOTH = ("quorum-managed", "quorum-gateway")
+UNITS_WITH_DATA = "quorum-leader@leader quorum-exec@exec quorum-notify@notify billing"
 
 
 def test_haproxy_comes_back_after_each_loss_of_quorum(cluster):
@@ -123,33 +124,56 @@ def test_node_boots_without_quorum_and_its_units_wait(cluster):
     assert node.state("corosync") == "inactive", "our units must not start a corosync that somebody has stopped"
 
 
-def test_units_with_the_recipe_for_data_wait_for_its_mount_and_mount_nothing(cluster):
+def install_units_with_the_recipe_for_data(cluster, more_lines=""):
     [node] = cluster.boot(1)
     node.run("""mkdir /root/far /srv/billing; touch /root/far/rows
         echo /root/far /srv/billing none bind,_netdev,nofail,noauto >>/etc/fstab""")
     # Each program looks for its data when it starts, and again at the end of a slow stop.
     reads = "test -e /srv/billing/rows || say empty"
-    units = ("quorum-leader@leader", "quorum-exec@exec", "quorum-notify@notify", "billing")
+    units = UNITS_WITH_DATA.split()
     programs = [Program(cluster, unit, f"3; {reads}", f"{reads}; systemd-notify --ready") for unit in units]
     for unit in units[:-1]:
-        node.edit(unit, manual.block("docs/exec.md", "mountpoint"))
-    sample = (REPOSITORY / "samples/Leader/billing.service").read_text()
-    node.write("/etc/systemd/system/billing.service", re.sub(r"^#(?=\w+=)", "", sample, flags=re.MULTILINE))
+        node.edit(unit, manual.block("docs/exec.md", "After=srv-billing.mount") + more_lines)
+    sample = re.sub(r"^#(?=\w+=)", "", (REPOSITORY / "samples/Leader/billing.service").read_text(), flags=re.MULTILINE)
+    node.write("/etc/systemd/system/billing.service", sample + more_lines)
     node.run("useradd --system billing; chmod 666 /shared/billing.log")
     node.run("install -D /usr/local/bin/billing /opt/billing/Leader")
-    node.run(f"systemctl enable {' '.join(units)}")
-    node.reboot()
-    node.run("systemctl restart corosync; quorum wait --timeout 3m")
-    for program in programs:
-        program.expect_waiting_for_mount(node, "/srv/billing")
+    node.run(f"systemctl enable {UNITS_WITH_DATA}")
+    return node, programs
 
-    node.run("mount /srv/billing")
+
+def expect_start_only_with_the_data(node, programs):
+    for program in programs:
+        program.expect_waiting_for_mount(node)
+    mount_data(node)
     for program in programs:
         program.until_started(node)
         assert node.state(program.unit) == "active"
+
+
+def test_units_with_the_recipe_for_data_wait_for_its_mount_and_mount_nothing(cluster):
+    node, programs = install_units_with_the_recipe_for_data(cluster)
+    # With nothing mounted, the manual's command must not leave its file in the empty folder.
+    assert not node.succeeds(manual.block("docs/exec.md", "touch /srv/billing"))
+    node.reboot()
+    node.run("systemctl restart corosync; quorum wait --timeout 3m")
+    expect_start_only_with_the_data(node, programs)
     node.reboot()
     for program in programs:
         assert program.history(node) == ["started", "stopping", "finished"], (program.unit, program.events())
+
+
+def test_units_with_the_recipe_for_data_wait_in_a_sandbox(cluster):
+    sandbox = "[Service]\nProtectSystem=strict\nReadWritePaths=/srv/billing /shared /dev/shm\n"
+    node, programs = install_units_with_the_recipe_for_data(cluster, sandbox)
+    node.run(f"systemctl start --no-block {UNITS_WITH_DATA}")
+    expect_start_only_with_the_data(node, programs)
+
+
+def test_units_with_the_recipe_for_data_wait_at_an_automount(cluster):
+    node, programs = install_units_with_the_recipe_for_data(cluster)
+    node.run(f"{LIKE_AN_AUTOMOUNT}; systemctl start --no-block {UNITS_WITH_DATA}")
+    expect_start_only_with_the_data(node, programs)
 
 
 def test_cron_job_runs_on_the_leader_alone(cluster):
