@@ -20,7 +20,7 @@ public sealed partial class SourceTests
     private static readonly string[] Shown =
     [
         "tests/Quorum.Managed.Hosting.Tests/Pages/Worker.cs",
-        "tests/Quorum.Managed.Hosting.Tests/Pages/Writer.cs",
+        "tests/Quorum.Managed.Hosting.Tests/Pages/StrictWorker.cs",
     ];
 
     [Test]

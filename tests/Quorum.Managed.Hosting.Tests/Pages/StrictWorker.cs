@@ -1,17 +1,16 @@
 using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
-namespace Pages;
+namespace Writer;
 
-#pragma warning disable CA1724 // The page's project has the same name.
-public class Writer(IQuorumMonitor monitor)
+public class Worker(ILogger<Worker> logger, IQuorumMonitor monitor)
     : QuorateBackgroundService(monitor, new() { Strict = true })
 {
     protected override async Task ExecuteWhileQuorateAsync(CancellationToken quorumLost)
     {
         while (!quorumLost.IsCancellationRequested)
         {
-            await File.AppendAllTextAsync("/mnt/shared/journal", "this node writes\n", quorumLost);
+            logger.LogInformation("Worker running at: {Time}", DateTimeOffset.Now);
             await Task.Delay(1000, quorumLost);
         }
     }
