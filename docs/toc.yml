@@ -18,6 +18,10 @@
     href: services.md
   - name: Groups
     href: groups.md
+  - name: The codec
+    href: ../src/Quorum.Managed.Protocol/README.md
+  - name: The transport
+    href: ../src/Quorum.Managed.Ipc/README.md
   - name: libquorum.so.5
     href: from-libquorum.md
   - name: Containers

@@ -12,10 +12,20 @@ internal static class ProtocolPages
         return message;
     }
 
-    public static QuorumChangedEvent ReadAnEvent(ReadOnlySpan<byte> message)
+    public static byte[] WriteARing()
     {
-        QuorumChangedEvent changed = QuorumChangedEvent.Read(message);
-        Console.WriteLine($"quorate: {changed.Quorate}, ring {changed.RingId}");
-        return changed;
+        RingId ring = new(new NodeId(1), Sequence: 13);
+        NodeId[] members = [new(1), new(2), new(3)];
+        byte[] message = new byte[NodeListChangedEvent.SizeOf(members.Length, joinedCount: 0, leftCount: 0)];
+        new NodeListChangedEvent(ring, members, joined: [], left: []).WriteTo(message);
+        return message;
+    }
+
+    public static string ReadARing(ReadOnlySpan<byte> message)
+    {
+        NodeListChangedEvent changed = NodeListChangedEvent.Read(message);
+        RingId ring = changed.RingId;
+        NodeId[] members = changed.Members.ToArray();  // Members points into the message, so this makes a copy.
+        return $"ring {ring}, members {string.Join(' ', members)}";
     }
 }

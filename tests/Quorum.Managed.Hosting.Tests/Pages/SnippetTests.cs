@@ -87,12 +87,16 @@ public sealed partial class SnippetTests
     }
 
     [Test]
-    public void Snippets_of_the_messages_write_and_read()
-    {
+    public void Snippet_of_the_codec_writes_a_request() =>
         Assert.That(TrackStartRequest.Read(ProtocolPages.WriteARequest()).Flags, Is.EqualTo(TrackFlags.Changes));
-        byte[] message = new byte[QuorumChangedEvent.SizeOf(1)];
-        new QuorumChangedEvent(true, new RingId(new NodeId(1), 7), [new NodeId(1)]).WriteTo(message);
-        Assert.That(ProtocolPages.ReadAnEvent(message).Quorate);
+
+    [Test]
+    public void Snippets_of_the_codec_read_the_ring_and_the_members_that_they_have_written()
+    {
+        string read = ProtocolPages.ReadARing(ProtocolPages.WriteARing());
+        Assert.That(read, Is.EqualTo("ring 1.d, members 1 2 3"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "src/Quorum.Managed.Protocol/README.md"));
+        Assert.That(page, Does.Contain($"`{read}`"));
     }
 
     private static IEnumerable<string> LinksOf(string page) =>
