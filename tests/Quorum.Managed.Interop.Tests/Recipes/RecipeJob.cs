@@ -49,6 +49,14 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
         Streak = isWorking ? Streak + 1 : 0;
     }
 
+    /// <summary>Sends SIGTERM, as systemd does, and waits for the end.</summary>
+    public async Task StopAsync()
+    {
+        _process!.Signal(NodeProcess.Terminate);
+        await Wait.UntilAsync(() => _process.HasExited, $"the end of {recipe}");
+        ReadOutput();
+    }
+
     public override string ToString() =>
         $"{recipe} on node {node.Id}, {Starts} starts, {(Streak > 0 ? "at work" : "stopped")}:\n"
         + $"{string.Join('\n', _lines.TakeLast(20))}\n{_process?.Error}";
