@@ -10,6 +10,7 @@ internal sealed class AbortAtLoss : IDisposable
 {
     // The loss comes on another thread, and HttpContext is not thread-safe. The server's Abort is.
     private readonly IHttpRequestLifetimeFeature _request;
+    private readonly HttpResponse _response;
     private readonly CancellationToken _lost;
     private readonly CancellationTokenRegistration _registration;
     private volatile bool _hasAborted;
@@ -19,6 +20,7 @@ internal sealed class AbortAtLoss : IDisposable
     public AbortAtLoss(HttpContext context, CancellationToken lost)
     {
         _request = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        _response = context.Response;
         _lost = lost;
         context.Response.OnStarting(static self => ((AbortAtLoss)self).OnStarting(), this);
         _registration = lost.UnsafeRegister(static self => ((AbortAtLoss)self!).OnLost(), this);
@@ -49,6 +51,12 @@ internal sealed class AbortAtLoss : IDisposable
         }
 
         AbortIfDue();
+        if (_hasAborted)
+        {
+            // The client gets nothing, but a middleware must not see a success. Later the status cannot be set.
+            _response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+
         return Task.CompletedTask;
     }
 

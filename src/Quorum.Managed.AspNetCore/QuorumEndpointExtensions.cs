@@ -124,7 +124,18 @@ public static partial class QuorumEndpointExtensions
             context.RequestAborted = aborted;
         }
 
-        if (lost.IsCancellationRequested && !aborted.IsCancellationRequested && !abort.HasAborted)
+        if (!lost.IsCancellationRequested)
+        {
+            return;
+        }
+
+        // Even if no client gets this status, a middleware reads it, and would commit or store a success.
+        if (!context.Response.HasStarted)
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+
+        if (!aborted.IsCancellationRequested && !abort.HasAborted)
         {
             await EndAsync(context, monitor, options).ConfigureAwait(false);
         }
