@@ -9,6 +9,7 @@ internal sealed class LeaderList(
     IReadOnlyDictionary<NodeId, ConfiguredNode> nodes,
     Dictionary<string, LeaderKey?> keys,
     string[] groups,
+    TimeSpan valueTimeout,
     TimeProvider time)
 {
     // A leader answers a process that joins its board within milliseconds, unless the ring changes.
@@ -57,13 +58,18 @@ internal sealed class LeaderList(
         await using (cpg.ConfigureAwait(false))
         {
             IReadOnlyList<CpgGroup> groups = await cpg.GetGroupsAsync(cancellationToken).ConfigureAwait(false);
+            TimeSpan valueTimeout = AnswerTimeout;
             if (options.RequestTimeout != Timeout.InfiniteTimeSpan && options.RequestTimeout < AnswerTimeout)
             {
+                // A caller with little time must not lose a known leader by the wait for its value.
+                valueTimeout = options.RequestTimeout;
+
                 // Joins and probes wait for the ring. Their limit must not shorten a leader's time to answer.
                 options = options with { RequestTimeout = AnswerTimeout };
             }
 
-            return new(options, configuration.Nodes, keys, [.. groups.Select(static group => group.Name)], time);
+            string[] names = [.. groups.Select(static group => group.Name)];
+            return new(options, configuration.Nodes, keys, names, valueTimeout, time);
         }
     }
 
@@ -110,6 +116,7 @@ internal sealed class LeaderList(
                 {
                     // Pacemaker has chosen this node, where the program that will lead has not started yet.
                     question.NameThisNode(key);
+                    return question.Leader;
                 }
             }
             else if (!await WaitForLeaderAsync(question, UsualAnswerTime).ConfigureAwait(false))
@@ -123,18 +130,26 @@ internal sealed class LeaderList(
                 }
             }
 
+            if (question.MayLackValue)
+            {
+                _ = await WaitAsync(question, () => !question.MayLackValue, valueTimeout).ConfigureAwait(false);
+            }
+
             return question.Leader;
         }
     }
 
-    // Returns whether a leader has answered. A busy process that leads many elections answers them one by one. So the
+    private Task<bool> WaitForLeaderAsync(LeaderQuestion question, TimeSpan timeout) =>
+        WaitAsync(question, () => question.Leader is not null, timeout);
+
+    // Returns whether the answer has come. A busy process that leads many elections answers them one by one. So the
     // wait is only over when no leader at all has answered for the whole timeout.
-    private async Task<bool> WaitForLeaderAsync(LeaderQuestion question, TimeSpan timeout)
+    private async Task<bool> WaitAsync(LeaderQuestion question, Func<bool> isAnswered, TimeSpan timeout)
     {
         TimeSpan left = timeout;
         while (left.TotalMilliseconds >= 1)
         {
-            if (question.Leader is not null || await question.ListenAsync(left).ConfigureAwait(false))
+            if (isAnswered() || await question.ListenAsync(isAnswered, left).ConfigureAwait(false))
             {
                 Volatile.Write(ref _answeredAt, time.GetTimestamp());
                 return true;

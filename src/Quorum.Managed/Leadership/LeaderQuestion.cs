@@ -13,6 +13,9 @@ internal sealed class LeaderQuestion : IDisposable
     private readonly CancellationToken _cancellationToken;
     private readonly HeardNotices _heard;
 
+    // The processes that were on the board before this one, and have neither answered nor left.
+    private List<CpgMember>? _silent;
+
     public LeaderQuestion(
         string name,
         CpgConnection board,
@@ -32,11 +35,16 @@ internal sealed class LeaderQuestion : IDisposable
     // Null until a leader has answered.
     public LeaderInfo? Leader { get; private set; }
 
+    // Each process on the node that Pacemaker has chosen names that node, but only the leader has the value.
+    public bool MayLackValue => Leader is { Source: LeaderSource.Pacemaker, Value: null, NodeId: var node }
+        && _silent?.Exists(one => one.NodeId == node) == true;
+
     public void NameThisNode(LeaderKey key) => _heard.Read(
         new CpgMessage(_self, Notice.ToBytes(new Notice(LeaderSource.Pacemaker, key.Token, key.Since, null))));
 
-    // Returns false if no leader answers in this time.
-    public Task<bool> ListenAsync(TimeSpan timeout) => ReadUntilAsync(_ => Leader is not null, timeout);
+    // Returns false if the answer does not come in this time.
+    public Task<bool> ListenAsync(Func<bool> isAnswered, TimeSpan timeout) =>
+        ReadUntilAsync(_ => isAnswered(), timeout);
 
     // Sends a message that names no leader, and reads until it has come back or a leader has answered.
     public async Task ProbeAsync(TimeSpan timeout)
@@ -72,10 +80,12 @@ internal sealed class LeaderQuestion : IDisposable
                 if (notification is CpgMessage message)
                 {
                     _heard.Read(message);
+                    _ = _silent?.Remove(message.Sender);
                 }
                 else if (notification is CpgGroupChanged change)
                 {
                     _heard.Forget(change.Left);
+                    _silent = [.. (_silent ?? change.Members).Except([_self, .. change.Left])];
                 }
 
                 if (isLast(notification))
