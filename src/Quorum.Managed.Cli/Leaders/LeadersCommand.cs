@@ -32,18 +32,14 @@ internal static class LeadersCommand
         CommandHost host, QuorumConnectionOptions options, string? name, bool json, CancellationToken cancellationToken)
     {
         FirstProcess.EndOnSignals();
-        (KeyValuePair<string, LeaderInfo?>[] shown, string[] known, string? whyNot) =
+        (KeyValuePair<string, LeaderInfo?>[] shown, string[] known, Doubt? doubt) =
             await AnswerLimit.AskAsync(options, limit => AskAsync(options, name, limit.Token), cancellationToken);
-        string[] unled = [.. shown.Where(static pair => pair.Value is null).Select(static pair => pair.Key)];
-        int exitCode = unled.Length == 0 ? ExitCodes.Done : ExitCodes.NothingFound;
-        if (whyNot is not null)
+        int exitCode = shown.All(static pair => pair.Value is not null) ? ExitCodes.Done : ExitCodes.NothingFound;
+        if (doubt is not null)
         {
-            // Pacemaker may have chosen a leader where no program names one.
-            string open = unled.Length == 0 ? "" : $"who leads {string.Join(", ", unled)}, and ";
-            host.WriteError($"not known: {open}the leaders that Pacemaker has chosen, because {whyNot}. Ask as root on "
-                + "a node where 'crm_mon -1' answers.");
-            shown = [.. shown.Where(static pair => pair.Value is not null)];
-            exitCode = unled.Length == 0 ? ExitCodes.Done : ExitCodes.Unknown;
+            host.WriteError("not known: " + doubt.Text);
+            shown = [.. shown.ExceptBy(doubt.Elections, static pair => pair.Key, StringComparer.Ordinal)];
+            exitCode = doubt.Elections.Length == 0 ? ExitCodes.Done : ExitCodes.Unknown;
             if (shown.Length == 0)
             {
                 return ExitCodes.Unknown;
@@ -76,40 +72,76 @@ internal static class LeadersCommand
         await using PacemakerQuestion question = new(options, cancellationToken);
         LeaderList list =
             await LeaderList.FindAsync(AnswerLimit.PartOf(options), TimeProvider.System, cancellationToken);
-        Task<(Dictionary<string, LeaderInfo?>?, string?)> asking =
+        Task<PacemakerLeaders.Answer> asking =
             AskPacemakerAsync(question, list.HasPacemaker, options, cancellationToken);
         Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
             list.AskAsync(list.Elections.Where(IsWanted), cancellationToken);
         await Task.WhenAll(listing, asking);
-        (Dictionary<string, LeaderInfo?>? chosen, string? whyNot) = await asking;
+        PacemakerLeaders.Answer pacemaker = await asking;
 
         // What a program or the resource agent says goes before Pacemaker's word, which can be older.
         SortedDictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
-        foreach ((string election, LeaderInfo? leader) in (await listing).Concat(chosen ?? []))
+        foreach ((string election, LeaderInfo? leader) in (await listing).Concat(pacemaker.Chosen))
         {
             leaders[election] = leaders.GetValueOrDefault(election) ?? leader;
         }
 
         string[] known = [.. list.Elections.Union(leaders.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        return new([.. leaders.Where(pair => IsWanted(pair.Key))], known, whyNot);
+        KeyValuePair<string, LeaderInfo?>[] shown = [.. leaders.Where(pair => IsWanted(pair.Key))];
+        return new(shown, known, await FindDoubtAsync(shown, pacemaker, options, cancellationToken));
 
         bool IsWanted(string election) => name is null || string.Equals(election, name, StringComparison.Ordinal);
     }
 
+    // Null if an election whose leader has not answered has none.
+    private static async Task<Doubt?> FindDoubtAsync(
+        KeyValuePair<string, LeaderInfo?>[] shown,
+        PacemakerLeaders.Answer pacemaker,
+        QuorumConnectionOptions options,
+        CancellationToken cancellationToken)
+    {
+        string[] unled = [.. shown.Where(static pair => pair.Value is null).Select(static pair => pair.Key)];
+        if (pacemaker.WhyNot is { } whyNot)
+        {
+            // Pacemaker may have chosen a leader where no program names one.
+            string open = unled.Length == 0 ? "" : $"{WhoLeads(unled)}, and ";
+            return new(unled, $"{open}the leaders that Pacemaker has chosen, because {whyNot}. Ask as root on a node "
+                + "where 'crm_mon -1' answers.");
+        }
+
+        // Quorum is read last, because a node that was just cut off still says "quorate" when the question begins.
+        if ((unled.Length > 0 || shown.Length == 0)
+            && await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken) is { Quorate: not true } now)
+        {
+            string state = now.Quorate is null ? "may not be" : "is not";
+            return new(unled, $"{WhoLeads(unled)}, because this node {state} quorate. Ask on a node that is.");
+        }
+
+        return unled.Intersect(pacemaker.Lost, StringComparer.Ordinal).ToArray() is [_, ..] lost
+            ? new(lost, $"{WhoLeads(lost)}, because the resource is on a node that is lost and not fenced yet. The "
+                + "leader may still work there. See 'quorum status'.")
+            : null;
+
+        static string WhoLeads(string[] elections) => $"who leads {string.Join(", ", elections)}".TrimEnd();
+    }
+
     // runs: corosync has listed Pacemaker's group. WhyNot: null with an answer, and if the cluster has no Pacemaker.
-    private static async Task<(Dictionary<string, LeaderInfo?>? Chosen, string? WhyNot)> AskPacemakerAsync(
+    private static async Task<PacemakerLeaders.Answer> AskPacemakerAsync(
         PacemakerQuestion question, bool runs, QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
         ClusterView view = await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken);
         PacemakerAnswer answer = await question.EndAsync(view);
         return answer.View is { } pacemaker
             ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
-            : (null, answer.IsInUse || runs ? (answer with { IsInUse = true }).Note : null);
+            : new([], [], answer.IsInUse || runs ? (answer with { IsInUse = true }).Note : null);
     }
 
     private static string Known(IEnumerable<string> names) =>
         string.Join(", ", names) is { Length: > 0 } list ? $"There are {list}." : "There is no election.";
 
-    // Known: the names of all elections, also of those that were not asked. WhyNot: why Pacemaker's answer is missing.
-    private sealed record Answer(KeyValuePair<string, LeaderInfo?>[] Shown, string[] Known, string? WhyNot);
+    // Known: the names of all elections, also of those that were not asked.
+    private sealed record Answer(KeyValuePair<string, LeaderInfo?>[] Shown, string[] Known, Doubt? Doubt);
+
+    // Elections: those that may have a leader which this node cannot see. Text: what is not known, and why.
+    private sealed record Doubt(string[] Elections, string Text);
 }

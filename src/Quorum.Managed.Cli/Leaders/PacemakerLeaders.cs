@@ -13,8 +13,7 @@ internal static class PacemakerLeaders
 
     private const string Query = "//primitive[@provider='quorum'] | //crm_config//nvpair[starts-with(@name,'leader-')]";
 
-    // Each election that has a resource, with null where nobody leads. Without that answer, WhyNot ends a sentence.
-    public static async Task<(Dictionary<string, LeaderInfo?>? Chosen, string? WhyNot)> ReadAsync(
+    public static async Task<Answer> ReadAsync(
         PacemakerView pacemaker, ClusterView view, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // Pacemaker 2.1 dropped one of the two colons.
@@ -31,10 +30,11 @@ internal static class PacemakerLeaders
             : (await CrmMon.QueryAsync(["--xpath", Query], Read, timeout, cancellationToken))?.Note;
         if (whyNot is not null)
         {
-            return (null, whyNot);
+            return new([], [], whyNot);
         }
 
         Dictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
+        List<string> lost = [];
         foreach (PacemakerService resource in resources)
         {
             // A resource that is made from a template can have its name from there.
@@ -44,9 +44,13 @@ internal static class PacemakerLeaders
                 ?? resource.Name;
             leaders[name] = leaders.GetValueOrDefault(name)
                 ?? LeaderOf(name, resource, stored.GetValueOrDefault(Since + name), pacemaker, view);
+            if (resource.Nodes.Any(place => IsLost(place, pacemaker, view)))
+            {
+                lost.Add(name);
+            }
         }
 
-        return (leaders, null);
+        return new(leaders, lost, null);
 
         void Read(XmlReader element)
         {
@@ -61,7 +65,12 @@ internal static class PacemakerLeaders
         }
     }
 
-    // A node that is lost and not fenced yet still has the resource. But nobody here knows what it does.
+    // A node that is lost and not fenced yet still has the resource. But nobody here knows what it does. corosync
+    // reports the loss before Pacemaker calls the node unclean.
+    private static bool IsLost(string place, PacemakerView pacemaker, ClusterView view) => pacemaker.AllNodes.Any(
+        known => string.Equals(known.Name, place, StringComparison.Ordinal) && (known.IsUnclean
+            || view.Nodes.Any(node => node.Id == known.Id && node.State == ClusterNodeState.Absent)));
+
     private static LeaderInfo? LeaderOf(
         string name, PacemakerService resource, string? since, PacemakerView pacemaker, ClusterView view) =>
         resource.Instances.Where(static one => one is { IsFailed: false, IsBusy: false })
@@ -79,4 +88,8 @@ internal static class PacemakerLeaders
                     : default,
             }
             : null;
+
+    // Chosen: each election that has a resource, with null where no leader is known. Lost: those whose resource is on a
+    // lost node. WhyNot: ends a sentence if Pacemaker's answer is missing.
+    public sealed record Answer(Dictionary<string, LeaderInfo?> Chosen, List<string> Lost, string? WhyNot);
 }

@@ -1,0 +1,100 @@
+using System.Runtime.Versioning;
+using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Cli.Tests;
+
+/// <summary>"Nobody leads" invites a start by hand, so a node that cannot see the leader must not say it.</summary>
+[UnsupportedOSPlatform("windows")]
+[Category(Lane.Slow)]
+public sealed class UnseenLeaderTests
+{
+    [TestCase("leaders", true)]
+    [TestCase("leaders --json", true)]
+    [TestCase("leaders billing", true)]
+    [TestCase("leaders", false)]
+    [TestCase("leaders billing --json", false)]
+    public async Task Node_without_quorum_does_not_know_who_leads(string command, bool hasCandidate)
+    {
+        await using RecordedCluster cluster = WithoutPacemaker();
+        await using CpgConnection candidate = await JoinAsync(cluster, hasCandidate ? "billing" : null);
+        cluster.Corosync.Cluster.Partition([cluster.Corosync.Node]);
+
+        CommandResult result = await cluster.RunAsync(command);
+
+        Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
+        Assert.That(result.Error, Does.StartWith("quorum: not known: who leads").And.Contain("not quorate"));
+    }
+
+    // A node that was just cut off says "quorate" until it has formed a ring of its own.
+    [Test]
+    public async Task Node_that_loses_quorum_during_the_question_does_not_know_who_leads()
+    {
+        await using RecordedCluster cluster = WithoutPacemaker();
+        await using CpgConnection candidate = await JoinAsync(cluster, "billing");
+
+        // The command cannot end before crm_mon has.
+        string cut = Path.Combine(cluster.Folder, "cut");
+        cluster.Program(
+            "crm_mon", $"until [ -e '{cut}' ]; do sleep 0.1; done; {FakeCrmMon.Outcomes["NotRunning"].Script}");
+        Task<CommandResult> run = cluster.RunAsync("leaders");
+        await Wait.ForAsync(candidate.ReadNotificationsAsync().AnyAsync(static one => one is CpgMessage).AsTask());
+        cluster.Corosync.Cluster.Partition([cluster.Corosync.Node]);
+        await File.WriteAllTextAsync(cut, "");
+
+        CommandResult result = await run;
+        Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
+    }
+
+    [Test]
+    public async Task Node_without_quorum_still_names_the_leader_that_it_knows()
+    {
+        await using RecordedCluster cluster = WithoutPacemaker();
+        await using CpgConnection candidate = await JoinAsync(cluster, "reports");
+        cluster.Corosync.SetKey("quorum_managed.leader.billing", CmapValue.Of("version=1 token=7 since=1"));
+        cluster.Corosync.Cluster.Partition([cluster.Corosync.Node]);
+
+        CommandResult named = await cluster.RunAsync("leaders billing");
+        CommandResult all = await cluster.RunAsync("leaders");
+
+        Assert.That((named.ExitCode, named.Error), Is.EqualTo((0, "")));
+        Assert.That(named.Output, Does.StartWith("billing: node1"));
+        Assert.That((all.ExitCode, all.Output), Is.EqualTo((2, named.Output)));
+        Assert.That(all.Error, Does.Contain("not known: who leads reports,"));
+    }
+
+    // corosync reports the loss of a node a moment before Pacemaker does.
+    [TestCase("unclean", "leaders", 2, "reports: nobody leads\n")]
+    [TestCase("unclean", "leaders billing --json", 2, "")]
+    [TestCase("unclean", "leaders reports", 1, "reports: nobody leads\n")]
+    [TestCase("online", "leaders billing", 2, "")]
+    public async Task Leader_resource_on_a_lost_node_is_not_known(string node3, string command, int code, string output)
+    {
+        string answer = FakeCrmMon.Answer(node3: node3).Replace("<resources/>", """
+            <resources>
+              <resource id="billing" resource_agent="ocf:quorum:leader" role="Started" active="true" managed="true">
+                <node name="node3" id="3"/>
+              </resource>
+              <resource id="reports" resource_agent="ocf:quorum:leader" role="Stopped" managed="true"/>
+            </resources>
+            """, StringComparison.Ordinal);
+        await using RecordedCluster cluster = new(script: $"echo '{answer}'");
+        cluster.Program("cibadmin", "echo '<xpath-query/>'");
+        cluster.Corosync.Cluster.Kill(3);
+
+        CommandResult result = await cluster.RunAsync(command);
+
+        Assert.That((result.ExitCode, result.Output), Is.EqualTo((code, output)), result.Error);
+        Assert.That(result.Error, code == 2 ? Does.Match("not known: who leads billing, .* not fenced") : Is.Empty);
+    }
+
+    private static RecordedCluster WithoutPacemaker() => new(script: FakeCrmMon.Outcomes["NotRunning"].Script);
+
+    // A process of an election that does not lead.
+    private static async Task<CpgConnection> JoinAsync(RecordedCluster cluster, string? election)
+    {
+        CpgConnection member = await CpgConnection.ConnectAsync(PatientOptions.At(cluster.Corosync.Endpoint));
+        await member.JoinAsync(election is null ? "other" : "quorum_managed.leaders." + election);
+        return member;
+    }
+}
