@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorum.Managed.Hosting;
 
@@ -29,7 +30,7 @@ internal sealed class ServiceHost(IServiceProvider services)
 
     public HostOptionsReader Options { get; } = new(services);
 
-    public ILoggerFactory Loggers { get; } = services.GetRequiredService<ILoggerFactory>();
+    public ILoggerFactory Loggers { get; } = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
 
     public static void AddTo(IServiceCollection registered)
     {
