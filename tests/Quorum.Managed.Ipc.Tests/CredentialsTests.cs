@@ -41,6 +41,21 @@ public sealed class CredentialsTests : RawDaemonFixture
     }
 
     [Test]
+    public void Refused_setgid_program_is_told_to_allow_the_group_that_the_daemon_sees()
+    {
+        Requirement.Check(Rights.WhyNoOtherUser, Assert.Ignore, Assert.Fail);
+        Task<IpcConnection> connecting = Task.Run(
+            () => OtherUser.Run(User, Group, [], () => IpcConnection.Connect(Options), realGid: 54321));
+        RawPeer peer = Daemon.Accept(readRequest: false);
+        int seen = peer.ReadSenderOfConnectRequest().GroupId;
+
+        peer.Send(RawPeer.Refusal(-Errno.EACCES));
+
+        IpcException error = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting))!;
+        Assert.That(error.Message, Does.Contain($"gid: {seen} and uidgid.gid.{seen};"));
+    }
+
+    [Test]
     public void Trusted_daemon_of_another_user_may_keep_the_files_of_a_connection()
     {
         Requirement.Check(Rights.WhyNoOtherUser, Assert.Ignore, Assert.Fail);

@@ -278,11 +278,11 @@ internal static class ConnectErrors
     // cluster reload their corosync.conf, including any edit that somebody has prepared there. The section has three
     // lines, because corosync does not start if a section is written on a single line. The user is a number, because a
     // container may have no /etc/passwd. It is the number outside of this process's user namespace, because that is
-    // what the daemon sees.
+    // what the daemon sees. It sees the real group, even of a set-gid program.
     private static string AllowTheUser()
     {
         uint ownUid = TrustedPeer.OwnUid;
-        uint ownGid = Libc.Getegid();
+        uint ownGid = Libc.Getgid();
         uint uid = UserNamespace.Current.Outside(ownUid) ?? ownUid;
         uint gid = UserNamespace.CurrentGroups.Outside(ownGid) ?? ownGid;
         string inside = uid == ownUid && gid == ownGid ? string.Empty : string.Create(

@@ -45,9 +45,6 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "_exit")]
     public static partial void Exit(int code);
 
-    [LibraryImport("libc", EntryPoint = "getegid")]
-    public static partial uint Getegid();
-
     [LibraryImport("libc", EntryPoint = "unlink", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Unlink(string path);
 

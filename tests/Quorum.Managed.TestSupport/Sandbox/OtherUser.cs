@@ -20,8 +20,9 @@ public static class OtherUser
     ]);
 
     /// <summary>Runs a function with these ids and supplementary groups; what it throws comes out unchanged.</summary>
-    /// <remarks>With a real uid of its own, the thread is like a set-uid program that this user has started.</remarks>
-    public static T Run<T>(uint uid, uint gid, IReadOnlyList<uint> groups, Func<T> function, uint? realUid = null)
+    /// <remarks>With a real uid or gid of its own, the thread is like a set-uid or set-gid program.</remarks>
+    public static T Run<T>(
+        uint uid, uint gid, IReadOnlyList<uint> groups, Func<T> function, uint? realUid = null, uint? realGid = null)
     {
         // The other user may be unable to read the clone or the runtime. If that thread were the first to need an
         // assembly, the runtime would remember the failure, and all later tests would fail too.
@@ -31,7 +32,7 @@ public static class OtherUser
         {
             try
             {
-                Become(realUid ?? uid, uid, gid, [.. groups]);
+                Become(realUid ?? uid, uid, realGid ?? gid, gid, [.. groups]);
                 result.SetResult(function());
             }
             catch (Exception e)
@@ -79,11 +80,11 @@ public static class OtherUser
     /// <summary>chmod(2).</summary>
     public static void ChangeMode(string path, uint mode) => Check(NativeLibc.ChangeMode(path, mode));
 
-    private static void Become(uint realUid, uint uid, uint gid, uint[] groups)
+    private static void Become(uint realUid, uint uid, uint realGid, uint gid, uint[] groups)
     {
         bool x64 = RuntimeInformation.ProcessArchitecture == Architecture.X64;
         Check(NativeLibc.Call(x64 ? 116 : 159, groups.Length, groups, 0));
-        Check(NativeLibc.Call(x64 ? 119 : 149, (nint)gid, (nint)gid, (nint)gid));
+        Check(NativeLibc.Call(x64 ? 119 : 149, (nint)realGid, (nint)gid, (nint)gid));
         Check(NativeLibc.Call(x64 ? 117 : 147, (nint)realUid, (nint)uid, (nint)uid));
     }
 
