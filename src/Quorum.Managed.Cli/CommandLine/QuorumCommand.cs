@@ -136,6 +136,9 @@ internal static class QuorumCommand
             ProcessTerminationTimeout = null,
         };
         int exitCode = await result.InvokeAsync(configuration, cancellationToken);
+
+        // System.CommandLine's list of commands shows an optional argument like a required one.
+        _ = text.GetStringBuilder().Replace("map <PREFIX>", "map [PREFIX]").Replace("leaders <NAME>", "leaders [NAME]");
         string help = OptionsFirst(text.ToString(), args);
         return help.Length > 0 && host.TryWrite(output => output.Write(help), CommandHost.NoLimit) is { } lost
             ? throw lost

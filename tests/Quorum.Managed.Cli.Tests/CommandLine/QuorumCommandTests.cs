@@ -78,6 +78,8 @@ public sealed class QuorumCommandTests
     }
 
     [TestCase("help", "simulate")]
+    [TestCase("help", "map [PREFIX]")]
+    [TestCase("help", "leaders [NAME]")]
     [TestCase("help wait", "--max-staleness")]
     public async Task Invoke_help_as_a_word_is_the_help(string line, string text)
     {
