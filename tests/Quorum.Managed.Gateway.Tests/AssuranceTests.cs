@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
@@ -64,12 +65,15 @@ public sealed class AssuranceTests : SimulatedFixture
             await StartLiveAsync("--max-staleness", "1h", "--state-file", File, "--state-format", "json");
         _ = await gateway.UntilAsync("quorate");
         using IDisposable hang = Simulator.Inject(SimulatorFault.Hang());
+        DateTimeOffset end = DateTimeOffset.UtcNow + TimeSpan.FromHours(1);
         Quiet.For(TimeSpan.FromSeconds(3));
         Assert.That((await gateway.GetAsync("/readyz")).Code, Is.EqualTo(200));
+
+        // The gateway computes the end again at each write, and a busy machine can make one of them late.
         await Wait.UntilAsync(
-            () => System.IO.File.Exists(File)
-                && System.IO.File.ReadAllText(File).Contains("\"quorate\"", StringComparison.Ordinal),
-            "the yes in the state file");
+            () => JsonNode.Parse(System.IO.File.ReadAllText(File))!["validUntil"]?.GetValue<DateTimeOffset>() - end
+                is { TotalMinutes: > -30, TotalSeconds: < 0.5 },
+            "a yes in the state file that ends an hour after the last answer");
     }
 
     private Task UntilAsync(string content) => Wait.UntilAsync(

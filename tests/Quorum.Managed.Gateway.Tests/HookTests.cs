@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Quorum.Managed.Ipc;
+using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Gateway.Tests;
@@ -35,6 +36,32 @@ public sealed class HookTests : SimulatedFixture
         await Wait.UntilAsync(
             () => File.ReadAllLines(Told)[^1] == "quorate ", "the way back", GatewayProcess.Bound);
         Assert.That(await File.ReadAllLinesAsync(Told), Has.None.EqualTo("unknown settling"));
+    }
+
+    // Node 3 may have a lease for an hour, so the way back takes that long. The command still believes in its yes.
+    [Test]
+    public async Task Loss_while_the_command_runs_is_reported_even_if_the_node_is_on_its_way_back()
+    {
+        string go = Path.Combine(Folder, "go");
+        Simulator.SetKey("runtime.config.totem.consensus", CmapValue.Of(3_600_000u));
+        await using GatewayProcess gateway = await StartLeasedAsync(
+            "--max-staleness",
+            "10m",
+            "--on-change-timeout",
+            "5m",
+            "--on-change",
+            $"echo $QUORUM_STATE >>{Told}; " +
+            $"while [ $QUORUM_STATE = quorate ] && [ ! -e {go} ] && [ -d {Folder} ]; do sleep 0.05; done");
+        await UntilAsync("^quorate$");
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await UntilLeaseAsync("state", "inquorate");
+        Simulator.Cluster.Partition([1, 2], [3]);
+        await UntilLeaseAsync("reason", "settling");
+        await File.WriteAllTextAsync(go, "");
+        await Wait.UntilAsync(() => File.ReadAllLines(Told)[^1] == "unknown", "the end of the yes");
+
+        Task UntilLeaseAsync(string field, string value) => gateway.GetUntilAsync(
+            "/status", answer => answer.Json.GetProperty("lease").GetProperty(field).GetString() == value, value);
     }
 
     // A command that stops its work at each "unknown" would stop it at every upgrade of the gateway.

@@ -88,6 +88,40 @@ public sealed class LeaderTests
         Assert.CatchAsync<OperationCanceledException>(() => work);
     }
 
+    // Its corosync still has the key, and Pacemaker may name another node on the other side.
+    [Test]
+    public async Task Node_that_Pacemaker_has_named_does_not_say_that_it_leads_when_it_is_cut_off()
+    {
+        _nodes[1].SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=7 since=1"));
+        await using GatewayProcess gateway = await StartAsync(1, "--assurance", "live", "--max-staleness", "10m");
+        await UntilFileAsync(1, "0\n");
+        _nodes.Cluster.Partition([1], [2, 3]);
+        await gateway.UntilAsync("inquorate");
+        GatewayAnswer answer = await gateway.GetAsync(Path() + "&inquorate=200&unknown=200");
+        Assert.That((answer.Code, Leader(answer).GetProperty("leadsHere").GetBoolean()), Is.EqualTo((503, false)));
+        Assert.That(
+            (await gateway.GetAsync("/metrics")).Body, Does.Contain($"quorum_leader{{election=\"{_name}\"}} 0\n"));
+        await UntilFileAsync(1, "1\n");
+    }
+
+    // The margin leaves the first gateway no lease. The second one needs none, and shows when a yes would have come.
+    [Test]
+    public async Task File_of_an_elected_leader_says_not_without_a_lease()
+    {
+        await using GatewayProcess gateway = await StartAsync(1, "--lease-margin", "60s");
+        await using LeaderElection election = Election(1);
+        using CancellationTokenSource stop = new();
+        Task work = LeadAsync(election, stop.Token);
+        await gateway.GetUntilAsync(Path(), static answer => answer.Code == 200, "the lead");
+        await using GatewayProcess live = await GatewayProcess.StartAsync(
+            "--endpoint", Endpoint(1), "--leader", _name, "--state-file", $"{_folder}/0", "--assurance", "live");
+        await UntilFileAsync(0, "0\n");
+        string content = FileOf(1);
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => work);
+        Assert.That(content, Is.EqualTo("1\n"));
+    }
+
     // It has no lease, and Pacemaker has fenced the other one.
     [Test]
     public async Task Last_of_two_nodes_leads_when_Pacemaker_names_it()

@@ -51,6 +51,12 @@ internal static class HungHost
             return 0;
         }
 
+        if (args is [ExitDelayTests.Argument, var ending])
+        {
+            await ExitDelayTests.PlayAsync(ending);
+            return 0;
+        }
+
         await RunAsync(args);
         return 0;
     }

@@ -172,14 +172,31 @@ public sealed class ExecWatchdogTests : ExecFixture
     [Test]
     public async Task Suspended_command_does_not_go_on_when_quorum_was_lost_meanwhile()
     {
-        await using NodeProcess exec = Exec(Obedient);
+        await using NodeProcess exec = Exec("trap 'echo term; exit' TERM; echo start $$; read -r line; echo acted");
         int command = await StartedAsync(exec);
         exec.Signal(TerminalStop);
         await Wait.UntilAsync(() => StateOf(exec.Pid) == 'T' && StateOf(command) == 'T', "a stopped job");
+        await exec.WriteLineAsync("act");
         LoseQuorum();
         exec.Signal(Continue);
         CommandResult end = await EndAsync(exec);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((1, "term\n")), end.Error);
         await NothingLivesAsync();
+    }
+
+    // exec passes the signal on after it has looked at quorum, and the signal stays pending in a stopped command.
+    [Test]
+    public async Task Suspended_command_does_not_go_on_by_an_answer_from_before_the_suspension()
+    {
+        await using NodeProcess exec = Exec("trap : USR1; echo start $$; while :; do sleep 1000 & wait $!; done");
+        int command = await StartedAsync(exec);
+        exec.Signal(TerminalStop);
+        await Wait.UntilAsync(() => StateOf(exec.Pid) == 'T' && StateOf(command) == 'T', "a stopped job");
+        Simulator.Cluster.Freeze(1);
+        exec.Signal(Continue);
+        exec.Signal((int)SignalNumber.User1);
+        await Wait.UntilAsync(
+            () => ProcessStatus.HasPending(command, SignalNumber.User1) && StateOf(command) == 'T',
+            "a command that is still stopped");
     }
 }

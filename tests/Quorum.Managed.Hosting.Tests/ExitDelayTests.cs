@@ -1,0 +1,100 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorum.Managed.Tests;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>
+/// The moment at which the library ends a process whose work hangs. The program moves its own clock to that moment and
+/// no further, so a process that would be ended later is never ended.
+/// </summary>
+[Parallelizable(ParallelScope.Children)]
+public sealed class ExitDelayTests
+{
+    public const string Argument = "--exit-delay";
+
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan DefaultExitDelay = TimeSpan.FromSeconds(1);
+
+    // The library looks at the term this often, and so can be late by this much at the loss and again at the end.
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    [Test]
+    public async Task Process_is_ended_one_ExitDelay_after_its_work_is_too_late([Values("loss", "stop")] string ending)
+    {
+        await using NodeProcess program =
+            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, ending], [], keepOutput: true);
+        CommandResult end = await program.WaitAsync(Wait.Bound);
+        Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
+        Assert.That(end.Error, Does.Contain("The library ends this process"));
+    }
+
+    // The program's side. With "stop", the term is lost while the host already waits for the work.
+    internal static async Task PlayAsync(string ending)
+    {
+        SuspendableTimeProvider time = new();
+        RealTerm term = new(new FakeTerm(token: 7, end: null));
+        await using LeaderElection election = new("billing", null, time, (_, _, _) => term) { Observes = false };
+        using HungJob job = new(election);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddQuorumMonitor(static settings => settings.Endpoint = "abstract:quorum-without-daemon");
+        builder.Services.AddHostedService(_ => job);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await job.Started.Task;
+        if (ending is "stop")
+        {
+            _ = host.StopAsync();
+        }
+        else
+        {
+            term.Fake.Lose();
+        }
+
+        await Wait.UntilAsync(() => time.IsArmed(Grace, Grace), "the grace");
+        time.Advance(Grace);
+        await Wait.UntilAsync(() => time.IsArmed(Interval, Interval), "the library's watch over the work");
+        term.Fake.Lose();
+        time.Advance(Interval);
+        await job.ExecuteTask!.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        time.Advance(DefaultExitDelay + Interval);
+        await Task.Delay(Timeout.Infinite, CancellationToken.None);
+    }
+
+    private sealed class HungJob(ILeaderElection election) : LeaderBackgroundService(election, new() { Grace = Grace })
+    {
+        public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        protected override Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost)
+        {
+            Started.SetResult();
+            return Task.Delay(Timeout.Infinite, CancellationToken.None);
+        }
+    }
+
+    // A term that does not say that it is simulated, because such a term never ends a process.
+    private sealed class RealTerm(FakeTerm fake) : ILeaderSource, ILeaderTerm
+    {
+        public FakeTerm Fake => fake;
+
+        public LeaderSource Source => fake.Source;
+
+        public ulong Token => fake.Token;
+
+        public DateTimeOffset Since => fake.Since;
+
+        public TimeSpan? MinRemaining => null;
+
+        public CancellationToken Lost => fake.Lost;
+
+        public bool IsSimulated => false;
+
+        public Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
+            Task.FromResult<ILeaderTerm>(this);
+
+        public Moment? RenewEnd() => null;
+
+        public ValueTask EndAsync(bool staysCandidate) => fake.EndAsync(staysCandidate);
+    }
+}
