@@ -42,6 +42,31 @@ public sealed class ConfiguredVotesTests
     public bool A_devices_votes_are_never_the_members(string nodes, ulong device, string members) =>
         (Of(nodes, device) with { TieBreaker = new NodeId(1) }).IsExclusive(Nodes(members));
 
+    // A refused reload only deletes keys. Anything that was added comes from a reload that was accepted meanwhile.
+    [Test]
+    public void Remembered_votes_are_still_right_only_if_nothing_was_added_since(
+        [Values("node", "votes", "device", "two_node", "tie breaker")] string what)
+    {
+        ConfiguredVotes without = Of("1 2");
+        ConfiguredVotes with = what switch
+        {
+            "node" => Of("1 2 3"),
+            "votes" => LeaseScene.VotesOf((1, 1), (2, 3)),
+            "device" => Of("1 2", device: 1),
+            "two_node" => without with { IsTwoNode = true },
+            _ => without with { TieBreaker = new NodeId(1), TieBreakerKind = TieBreakerKind.Lowest },
+        };
+
+        Assert.That(with.CanShrinkTo(with), Is.True, "unchanged");
+        Assert.That(with.CanShrinkTo(without), Is.True, "deleted");
+        Assert.That(without.CanShrinkTo(with), Is.False, "added");
+    }
+
+    [Test]
+    public void Remembered_votes_are_outdated_if_a_node_has_other_votes_than_before_and_than_the_default(
+        [Values(0UL, 2UL, 4UL)] ulong now) =>
+        Assert.That(LeaseScene.VotesOf((1, 1), (2, 3)).CanShrinkTo(LeaseScene.VotesOf((1, 1), (2, now))), Is.False);
+
     [Test]
     public void The_explanation_names_the_votes_and_what_decides_with_two_nodes()
     {
