@@ -12,6 +12,7 @@ requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,Pe
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
     "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
+term=("$src"/Quorum.Managed/Leadership/SharedTerm.cs Scenarios/TermScenarios.cs)
 rm -rf "$target"
 mkdir -p "$target"
 
@@ -68,3 +69,7 @@ copy Core LateEnd ChangeDispatcher '_running = false;\s+return;(.*)raise\(next\)
 # The gate looks and then writes.
 copy Core LooseGate StartGate 'Interlocked.CompareExchange\(ref _state, Started, Open\) == Open' \
     'Volatile.Read(ref _state) == Open \&\& (Volatile.Exchange(ref _state, Started) | 1) == 1'
+
+copy Term Real
+# A run enters a term that the last one has just left.
+copy Term LateEntry SharedTerm '_users == 0 \|\| IsLost' 'IsLost'

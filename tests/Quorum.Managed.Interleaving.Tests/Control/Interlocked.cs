@@ -3,11 +3,12 @@ namespace Quorum.Managed.Ipc.Interleavings;
 // The runtime's, with a point before each call.
 internal static class Interlocked
 {
-    public static int CompareExchange(ref int location, int value, int comparand)
+    public static T CompareExchange<T>(ref T location, T value, T comparand)
+        where T : struct, IEquatable<T>
     {
         Schedule.Point();
-        int seen = location;
-        location = seen == comparand ? value : seen;
+        T seen = location;
+        location = seen.Equals(comparand) ? value : seen;
         return seen;
     }
 
