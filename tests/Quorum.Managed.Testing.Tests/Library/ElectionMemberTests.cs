@@ -10,7 +10,10 @@ namespace Quorum.Managed.Testing.Tests;
 
 public sealed class ElectionMemberTests : SimulatorFixture
 {
+    private const string Consensus = "runtime.config.totem.consensus";
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Tick = Second / 10;
 
     private ElectionReports _reports = null!;
     private InterruptedClock _clock = null!;
@@ -34,8 +37,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await using CpgConnection witness = await JoinAsync(2, ElectionGroups.Candidates(Name));
         await HearAsync(witness, ElectionMessageKind.Idle);
         await TimerAsync(0.1);
-        Assert.That(_member.IsRunning);
-        await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
+        Assert.That(await TickUntilAsync(() => !_member.IsRunning), Is.InRange(Second, 2 * Second));
     }
 
     [Test]
@@ -58,7 +60,9 @@ public sealed class ElectionMemberTests : SimulatorFixture
         else
         {
             Nodes.Cluster.Partition([1]);
-            await PassUntilAsync(() => term.IsLost, "the end of the lease");
+
+            // The lease lasts for less than the consensus timeout of 12 s.
+            Assert.That(await TickUntilAsync(() => term.IsLost), Is.LessThan(13 * Second));
         }
 
         await Wait.UntilAsync(() => term.Lost.IsCancellationRequested, "the loss");
@@ -100,7 +104,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await HearAsync(witness, ElectionMessageKind.Idle);
         await using CpgConnection newcomer = await JoinAsync(3, ElectionGroups.Candidates(Name));
         await HearAsync(newcomer, ElectionMessageKind.Idle);
-        await PassUntilAsync(() => !_member.IsRunning, "the end of the member");
+        Assert.That(await TickUntilAsync(() => !_member.IsRunning), Is.InRange(Second, 2 * Second));
     }
 
     [TestCase(true, 11, true)]
@@ -278,12 +282,30 @@ public sealed class ElectionMemberTests : SimulatorFixture
         Assert.That(reports, Is.EqualTo(new Exception?[] { null }));
     }
 
+    // A process that has started since the reload waits only for the new length.
+    [Test]
+    public async Task Term_ends_within_the_new_length_when_a_reload_has_shortened_the_lease()
+    {
+        ElectionTerm term = await LeadAsync();
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        await using ElectionLease shared = new(At(1), _clock);
+        TimeSpan length = TimeSpan.FromMilliseconds(400);
+
+        Nodes[1].SetKey(Consensus, CmapValue.Of(400u));
+        await Time.PassUntilAsync(Second / 50, () => shared.Facts?.Timing.Consensus == length, "the new timeouts");
+
+        Assert.That(term.RenewEnd() - Time.Now(), Is.AtMost(length));
+        Time.Jump(length);
+        _ = term.RenewEnd();
+        Assert.That(term.IsLost);
+    }
+
     [Test]
     public async Task Term_that_a_reload_has_cut_short_names_no_end_in_the_future()
     {
         ElectionTerm term = await LeadAsync();
         Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
-        Nodes[1].SetKey("runtime.config.totem.consensus", CmapValue.Of(400u));
+        Nodes[1].SetKey(Consensus, CmapValue.Of(400u));
         await Time.PassUntilAsync(Second / 50, () => term.IsLost, "the loss");
         Assert.That(term.RenewEnd() <= Time.Now());
     }
@@ -304,6 +326,70 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         ElectionTerm term = await LeadAsync();
         _clock.InterruptAt(1, after: () => Time.Jump(TimeSpan.FromMinutes(1)));
+        _ = term.RenewEnd();
+        Assert.That(term.IsLost);
+    }
+
+    // Another process can have led between the two leases. The suspension is too short to end the hold.
+    [Test]
+    public async Task Lease_that_the_node_has_got_during_a_suspension_does_not_renew_a_term_that_has_ended()
+    {
+        Nodes[1].SetKey(Consensus, CmapValue.Of(3000u));
+        await JoinAgainAsync();
+        await using ElectionLease shared = new(At(1), _clock);
+        ElectionTerm term = await LeadAsync();
+
+        // The lease is a second old, so it ends during a suspension that is shorter than a whole lease.
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        Time.Jump(Second);
+
+        // The member's own reading of the clock, and none that its monitor makes for it.
+        Thread reader = Thread.CurrentThread;
+        _clock.InterruptWhen(isCaller => Thread.CurrentThread == reader && !IsInMonitor(isCaller), Suspend);
+        _ = term.RenewEnd();
+
+        _ = term.RenewEnd();
+        Assert.That(term.IsLost);
+
+        void Suspend()
+        {
+            Drops = null;
+            Time.Jump(2 * Second);
+            Wait.Until(
+                () =>
+                {
+                    // The member's own timers wait for this thread.
+                    _ = OwnThread.Run(() => Time.Advance(Second / 1000));
+                    return shared.Current is not null;
+                },
+                "the next lease");
+        }
+    }
+
+    // That candidate may know only the default, and then waits only for the hold.
+    [Test]
+    public async Task Long_term_is_not_extended_by_a_look_at_the_group_from_before_a_suspension()
+    {
+        await JoinAgainAsync(leaseDuration: 60 * Second);
+        ElectionTerm term = await LeadAsync();
+        Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
+        TaskCompletionSource<Moment> joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // The reader asks the monitor after each look that has found no event. Earlier looks have extended the term.
+        Moment later = Time.Now() + Second;
+        _clock.InterruptWhen(
+            isCaller => Time.Now() > later && isCaller(typeof(ElectionReader)) && IsInMonitor(isCaller),
+            () =>
+            {
+                Moment now = Time.Now();
+                ChangeGroup(ElectionGroups.Candidates(Name), [], [new(new NodeId(2), 99, CpgReason.Join)]);
+                Time.Jump(3 * Second);
+                joined.SetResult(now);
+            });
+        _ = await TickUntilAsync(() => joined.Task.IsCompleted);
+
+        _ = term.RenewEnd();
+        Time.Jump(await joined.Task + ElectionRule.Hold - Time.Now());
         _ = term.RenewEnd();
         Assert.That(term.IsLost);
     }
@@ -371,7 +457,32 @@ public sealed class ElectionMemberTests : SimulatorFixture
     private static bool Says(CpgNotification notification, ElectionMessageKind kind) =>
         notification is CpgMessage said && ElectionMessage.Read(said.Data.Span)?.Kind == kind;
 
+    private static bool IsInMonitor(Predicate<Type> isCaller) =>
+        isCaller(typeof(MonitorCore)) || isCaller(typeof(QuorumEvaluator));
+
     private bool IsRenewed(ElectionTerm term) => term.RenewEnd() - Time.Now() == ElectionRule.MaxRemaining;
+
+    // Returns the time that has passed. The clock waits for each step of the member, however busy the machine is.
+    private async Task<TimeSpan> TickUntilAsync(Func<bool> condition)
+    {
+        Moment from = Time.Now();
+        await Wait.UntilAsync(
+            () =>
+            {
+                Time.Advance(Time.IsArmed(Tick, Tick) ? Tick : TimeSpan.Zero);
+                return condition();
+            },
+            "what the test waits for");
+        return Time.Now() - from;
+    }
+
+    // The new member has a new monitor, which reads the keys as they are now.
+    private async Task JoinAgainAsync(TimeSpan leaseDuration = default)
+    {
+        await _member.DisposeAsync();
+        _member = await ElectionMember.JoinAsync(
+            Name, OptionsAt(1), ConnectorAt(1), _clock, null, new(leaseDuration), _reports.Fails, default);
+    }
 
     // The clock stands still afterwards. On a busy machine it may have run ahead, and a term is over by then.
     private async Task<ElectionTerm> LeadAsync()

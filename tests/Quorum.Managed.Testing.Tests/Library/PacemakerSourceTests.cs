@@ -176,18 +176,19 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         AssertNoTermAsync(duringJoin: () => ChangeCandidates(left: [], joined: [Candidate]));
 
     [Test]
-    public Task Leader_that_joins_between_the_look_and_the_join_prevents_the_term([Values(1u, 2u)] uint node)
-    {
-        // The first list is Pacemaker's, and the second one has the leaders.
-        int lists = 0;
-        return AssertNoTermAsync(CpgMembershipRequest.ResponseId, () =>
-        {
-            if (++lists == 2)
-            {
-                Change(Key, left: [], joined: [new(new NodeId(node), 99, CpgReason.NodeUp)]);
-            }
-        });
-    }
+    public Task Leader_that_joins_between_the_look_and_the_join_prevents_the_term([Values(1u, 2u)] uint node) =>
+        AssertNoTermBesideAsync(new(new NodeId(node), uint.MaxValue), Chosen);
+
+    // In containers all processes can have the same id.
+    [Test]
+    public Task Leader_on_another_node_prevents_the_term_although_it_has_the_id_of_this_process() =>
+        AssertNoTermBesideAsync(new(new NodeId(2), (uint)Environment.ProcessId), Chosen);
+
+    // That option is about the node that Pacemaker has chosen before.
+    [Test]
+    public Task Only_one_of_two_processes_that_start_at_once_leads_even_if_hung_leaders_are_ignored() =>
+        AssertNoTermBesideAsync(
+            new(new NodeId(1), uint.MaxValue), CmapValue.Of("version=1 token=7 since=1 hung=ignore"));
 
     // The agent waits for each member, also for one that is suspended just after its join.
     [Test]
@@ -247,20 +248,26 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     }
 
     private void ChangeCandidates(CpgMember[] left, CpgMember[] joined) =>
-        Change(ElectionGroups.Candidates(Name), left, joined);
+        ChangeGroup(ElectionGroups.Candidates(Name), left, joined);
 
-    private void Change(string group, CpgMember[] left, CpgMember[] joined)
+    private Task AssertNoTermAsync(Action duringJoin) =>
+        AssertNoTermAsync(Chosen, CpgJoinRequest.ResponseId, duringJoin);
+
+    // The rival joins after the look at the leaders. That is the second list, because the first one is Pacemaker's.
+    private Task AssertNoTermBesideAsync(CpgMember rival, CmapValue key)
     {
-        lock (Nodes.Cluster.Mutex)
+        int lists = 0;
+        return AssertNoTermAsync(key, CpgMembershipRequest.ResponseId, () =>
         {
-            Nodes.Cluster.Services.OfType<CpgService>().First().Change(group, left, joined);
-        }
+            if (++lists == 2)
+            {
+                ChangeGroup(Key, left: [], joined: [rival with { Reason = CpgReason.NodeUp }]);
+            }
+        });
     }
 
-    private Task AssertNoTermAsync(Action duringJoin) => AssertNoTermAsync(CpgJoinRequest.ResponseId, duringJoin);
-
     // The source reports once at its start, and once after each attempt.
-    private async Task AssertNoTermAsync(int answerId, Action duringAnswer)
+    private async Task AssertNoTermAsync(CmapValue key, int answerId, Action duringAnswer)
     {
         using CancellationTokenSource stop = new();
         Refuses = (service, id) =>
@@ -272,7 +279,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
 
             return null;
         };
-        Nodes[1].SetKey(Key, Chosen);
+        Nodes[1].SetKey(Key, key);
         ElectionReports reports = new();
         Task leading =
             CreateSource().LeadAsync(new(0, null, reports), stop.Token);

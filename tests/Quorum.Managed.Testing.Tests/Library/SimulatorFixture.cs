@@ -58,6 +58,15 @@ public abstract class SimulatorFixture : IOutgoingMessages
     private protected int ConnectionsTo(string service) => Nodes.Cluster.Locked(
         () => Nodes.Cluster.Services.Where(one => one.Name == service).Sum(static one => one.Sessions.Length));
 
+    // Only node 1 learns of it.
+    private protected void ChangeGroup(string group, CpgMember[] left, CpgMember[] joined)
+    {
+        lock (Nodes.Cluster.Mutex)
+        {
+            Nodes.Cluster.Services.OfType<CpgService>().First().Change(group, left, joined);
+        }
+    }
+
     // A group can keep a member whose node has long gone.
     private protected void AddMemberOfMissingNode(string group)
     {

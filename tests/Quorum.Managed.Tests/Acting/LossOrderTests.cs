@@ -33,6 +33,26 @@ public sealed class LossOrderTests
     }
 
     [Test]
+    public async Task QuorumLost_and_finished_work_hear_of_a_loss_although_the_process_can_start_no_thread()
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
+        await using NodeProcess peer = NodeProcess.Start(
+            ["dotnet", program, "threadless"],
+            [
+                new("DOTNET_Thread_DefaultStackSize", "0x20000000"),
+
+                // The runtime would want threads of its own later.
+                new("DOTNET_TieredCompilation", "0"),
+                new("DOTNET_ThreadPool_ThreadsToKeepAlive", "-1"),
+            ],
+            keepOutput: true);
+
+        CommandResult end = await peer.WaitAsync(Wait.Bound);
+
+        Assert.That(end.Output.Trim(), Is.EqualTo("False False\nTrue True"), end.Error);
+    }
+
+    [Test]
     public void Finished_work_costs_no_wait_handle()
     {
         FinishedWork finished = new();

@@ -116,6 +116,8 @@ public sealed class ElectionMemoryTests
     [TestCase("pipe")]
     [TestCase("directory")]
     [TestCase("writable by others")]
+    [TestCase("writable by its group")]
+    [TestCase("of another user")]
     public void Process_goes_on_without_a_file_that_others_may_have_made(string what)
     {
         string other = Path.Combine(_directory, "other");
@@ -135,11 +137,14 @@ public sealed class ElectionMemoryTests
             case "directory":
                 Directory.CreateDirectory(FilePath);
                 break;
+            case "of another user":
+                Requirement.Check(Rights.WhyNoOtherUser, Assert.Ignore, Assert.Fail);
+                File.Copy(other, FilePath);
+                OtherUser.ChangeOwner(FilePath, 65534, 65534);
+                break;
             default:
                 File.Copy(other, FilePath);
-#pragma warning disable CA1416 // The tests run on Linux.
-                File.SetUnixFileMode(FilePath, (UnixFileMode)0b110_110_110);
-#pragma warning restore CA1416
+                OtherUser.ChangeMode(FilePath, what == "writable by others" ? 0b110_100_110u : 0b110_110_100u);
                 break;
         }
 

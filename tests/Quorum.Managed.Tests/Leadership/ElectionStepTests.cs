@@ -187,6 +187,82 @@ public sealed class ElectionStepTests
             _rule.Step(At(3), new QuorumLease(next, Nodes, At(7)))?.Kind, Is.EqualTo(ElectionMessageKind.Claim));
     }
 
+    // The process was suspended, and has claimed before it has read what came meanwhile.
+    [Test]
+    public void Claim_does_not_count_if_a_possible_leader_is_heard_of_before_it_comes_back(
+        [Values("leads", "claims", "comes from another side")] string other)
+    {
+        ElectionMessage claim = Step(3).GetValueOrDefault();
+        if (other == "comes from another side")
+        {
+            _rule.GroupChanged(new([Self, Other], [Other with { Reason = CpgReason.NodeUp }], []), Self, At(3));
+        }
+        else
+        {
+            ElectionMessageKind kind = other == "leads" ? ElectionMessageKind.Lead : ElectionMessageKind.Claim;
+            _rule.Read(Other, new(kind, 1, 1, 0), At(3));
+        }
+
+        _rule.Read(Self, claim, At(3));
+
+        Assert.That((claim.Kind, Step(3)?.Kind), Is.EqualTo((ElectionMessageKind.Claim, ElectionMessageKind.Idle)));
+        Assert.That(Step(8), Is.Null);
+    }
+
+    // Otherwise nobody may have read its fencing token when its node is cut off, and the next one can be lower.
+    [Test]
+    public void Term_begins_only_when_three_messages_have_come_back_in_the_present_ring([Range(1, 3)] int inRingBefore)
+    {
+        Return(inRingBefore, Ring, at: 3);
+        RingId next = Ring with { Sequence = 8 };
+        _rule.RingChanged(next, Nodes, At(3));
+
+        Return(3, next, at: 4);
+        Assert.That(_rule.IsLeading, Is.False);
+
+        _ = Step(4, next);
+        Assert.That(_rule.IsLeading, Is.True);
+    }
+
+    // A leader with a lower token learns from this that stores will refuse its writes.
+    [Test]
+    public void Message_names_the_highest_fencing_token_that_its_sender_knows([Values] bool isOwn)
+    {
+        const long OfOther = 5_000_000;
+        if (isOwn)
+        {
+            Elect();
+        }
+        else
+        {
+            _rule.Read(Other, new(ElectionMessageKind.Lead, 1, 1, OfOther), At(3));
+            _rule.GroupChanged(new([Self, Other], [Other], []), Self, At(3));
+        }
+
+        ElectionMessage said = Step(3).GetValueOrDefault();
+
+        Assert.That(said.HighestToken, Is.EqualTo(isOwn ? _rule.Token : OfOther).And.Positive);
+        Assert.That(said.Clock, Is.AtLeast(said.HighestToken));
+    }
+
+    [Test]
+    public void Leader_that_has_died_is_waited_for_although_a_silent_candidate_of_its_node_dies_with_it(
+        [Values] bool isLeaderFirst)
+    {
+        CpgMember leader = Other with { Reason = CpgReason.ProcessDown };
+        CpgMember silent = new(Other.NodeId, 21, CpgReason.ProcessDown);
+        _rule.Read(silent, new(ElectionMessageKind.Claim, 1, 1, 0), At(0));
+        _rule.Read(leader, new(ElectionMessageKind.Lead, 1, 1, 0), At(6));
+
+        _rule.GroupChanged(new([Self], [], isLeaderFirst ? [leader, silent] : [silent, leader]), Self, At(6));
+
+        Elect(at: 6);
+        _ = Step(8.09);
+        Assert.That(_rule.IsLeading, Is.False);
+        _ = Step(8.1);
+        Assert.That(_rule.IsLeading, Is.True);
+    }
+
     [Test]
     public void Process_that_has_led_last_goes_first()
     {
@@ -233,15 +309,17 @@ public sealed class ElectionStepTests
 
     private static Moment At(double seconds) => new Moment(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);
 
-    private ElectionMessage? Step(double seconds) =>
-        _rule.Step(At(seconds), new QuorumLease(Ring, Nodes, At(seconds + 4)));
+    private ElectionMessage? Step(double seconds, RingId? ring = null) =>
+        _rule.Step(At(seconds), new QuorumLease(ring ?? Ring, Nodes, At(seconds + 4)));
 
     // The claim and two more messages come back at once. The next step would begin the term.
-    private void Elect(double at = 3)
+    private void Elect(double at = 3) => Return(3, Ring, at);
+
+    private void Return(int messages, RingId ring, double at)
     {
-        for (int count = 0; count < 3; count++)
+        for (int count = 0; count < messages; count++)
         {
-            _rule.Read(Self, Step(at).GetValueOrDefault(), At(at));
+            _rule.Read(Self, Step(at, ring).GetValueOrDefault(), At(at));
         }
     }
 }

@@ -83,6 +83,43 @@ public sealed class LeaseDurationTests
         Assert.That(_rule.IsLeading, Is.False);
     }
 
+    // A candidate with the default may have joined since that look. It waits for the lease of quorum or for the hold.
+    [TestCase(4, 4)]
+    [TestCase(10, 5)]
+    public void Leader_that_is_suspended_after_its_look_at_the_group_goes_on_by_the_default_from_that_look(
+        int leaseOfQuorum, int lasts)
+    {
+        Join(60);
+        _ = UntilLeading();
+        Moment look = _now;
+        _now += TimeSpan.FromSeconds(3.5);
+
+        _rule.Extend(_now, look, new LeaseFacts(TimeSpan.FromSeconds(leaseOfQuorum), look, null, default));
+
+        Assert.That(_rule.End(_now) - look, Is.EqualTo(TimeSpan.FromSeconds(lasts)));
+    }
+
+    // The others count from when they have read that message, and their clocks can be 2 % faster.
+    [Test]
+    public void Long_term_ends_early_enough_after_the_sending_of_the_last_message_that_came_back(
+        [Values(0, 2.5)] double readAfter)
+    {
+        Join(100);
+        _ = UntilLeading();
+        Moment sent = _now += TimeSpan.FromSeconds(1);
+        ElectionMessage last = _rule.Step(_now, _lease).GetValueOrDefault();
+        _rule.Read(Self, last, _now += TimeSpan.FromSeconds(readAfter));
+
+        // The lease of quorum is proved all the time.
+        while (_rule.IsLeading && _now - sent < TimeSpan.FromHours(1))
+        {
+            _now += Tick;
+            _rule.Extend(_now, _now, new LeaseFacts(Length, _now, null, default));
+        }
+
+        Assert.That((_now - sent).TotalSeconds, Is.InRange(97, 98));
+    }
+
     [Test]
     public void Term_ends_within_the_new_length_when_a_reload_shortens_the_lease()
     {
@@ -198,6 +235,35 @@ public sealed class LeaseDurationTests
         Assert.That(UntilLeading(), Is.InRange(waits, waits + 0.5));
     }
 
+    // That leader has not waited as long as the missing node can lead.
+    [Test]
+    public void Handover_from_a_leader_with_a_shorter_duration_still_waits_for_a_missing_node()
+    {
+        Join(15);
+        Form(Two);
+        _now += TimeSpan.FromSeconds(3);
+        Meet(Second, 10, ElectionMessageKind.Lead, _lease.Ring.Sequence);
+        Leave(Second, CpgReason.Leave);
+        Assert.That(UntilLeading(), Is.InRange(12, 12.5));
+    }
+
+    // Whoever hears that does not wait for a missing node.
+    [Test]
+    public void Candidate_says_that_a_ring_has_had_a_leader_only_when_that_ring_has_had_one()
+    {
+        Join(15);
+        Form(Two);
+        Assert.That(Step(isRenewed: true)?.LedRing, Is.Zero, "while it waits");
+
+        _ = UntilLeading();
+        _now += TimeSpan.FromSeconds(1);
+        Assert.That(Step(isRenewed: true)?.LedRing, Is.EqualTo(_lease.Ring.Sequence), "when it leads");
+
+        QuorumLease before = _lease;
+        Form(LeaseScene.Nodes(1, 3));
+        Assert.That(_rule.Step(_now, before)?.LedRing, Is.Zero, "while it leads by the lease of the ring before");
+    }
+
     [Test]
     public void Only_a_duration_that_is_too_short_gets_a_warning_and_only_once([Values(0, 1, 10, 15)] int own)
     {
@@ -303,13 +369,16 @@ public sealed class LeaseDurationTests
         return (_now - from).TotalSeconds;
     }
 
-    private void Step(bool isRenewed)
+    private ElectionMessage? Step(bool isRenewed)
     {
         _lease = isRenewed ? _lease with { End = _now + Length } : _lease;
         _rule.Extend(_now, _now, new LeaseFacts(Length, _lease.End - Length, null, default));
-        if (_rule.Step(_now, _now < _lease.End ? _lease : null) is { } message && isRenewed)
+        ElectionMessage? said = _rule.Step(_now, _now < _lease.End ? _lease : null);
+        if (said is { } message && isRenewed)
         {
             _rule.Read(Self, message, _now);
         }
+
+        return said;
     }
 }

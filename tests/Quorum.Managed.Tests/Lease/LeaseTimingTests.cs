@@ -128,8 +128,34 @@ public sealed class LeaseTimingTests
         Assert.That(passed, Is.GreaterThan(LeaseScene.Consensus - 66));
     }
 
+    // A process that has started since the reload has the longer lease already.
     [Test]
-    public void Time_outs_that_grow_lengthen_the_wait_at_once_and_the_lease_when_all_nodes_know()
+    public void Time_outs_that_grow_lengthen_the_wait_at_once([Values(0, 2000)] int sinceReload)
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        scene.Timing = LeaseScene.TimingOf(5000, 6000, 1190);
+        scene.Pass(sinceReload);
+        Exclude(scene);
+        int passed = scene.PassUntil(snapshot => snapshot is { IsQuorate: true, Members.Count: 2 });
+        Assert.That(passed, Is.InRange(6000 - 66, 6000 + 66));
+    }
+
+    // Another process may know only the old timeouts, or only the new ones, and waits by those.
+    [TestCase(3000, 3000 - LeaseScene.Margin)]
+    [TestCase(6000, LeaseScene.Lease)]
+    public void Leader_gets_the_shorter_lease_while_the_nodes_learn_of_a_reload(int consensus, int lease)
+    {
+        LeaseScene scene = LeaseScene.Quorately();
+        scene.Timing = LeaseScene.TimingOf(LeaseScene.Token, consensus, LeaseScene.Retransmit);
+        for (int second = 0; second < 30; second++)
+        {
+            scene.Pass(1000);
+            Assert.That(scene.Evaluator.Facts.Lease?.Length, Is.EqualTo(TimeSpan.FromMilliseconds(lease)));
+        }
+    }
+
+    [Test]
+    public void Time_outs_that_grow_lengthen_the_lease_when_all_nodes_know()
     {
         LeaseScene scene = LeaseScene.Quorately();
         scene.Timing = LeaseScene.TimingOf(5000, 6000, 1190);

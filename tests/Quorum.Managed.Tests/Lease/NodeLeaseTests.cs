@@ -114,8 +114,10 @@ public sealed class NodeLeaseTests
         LeaseScene scene = LeaseScene.Quorately();
         int end = scene.End;
         scene.Evaluator.ProofRead(new ProofResult(null, new IOException("No such socket.")));
-        scene.PassUntil(snapshot => !snapshot.IsQuorate, hasToken: false);
-        Assert.That(scene.Elapsed, Is.GreaterThanOrEqualTo(end));
+        scene.Pass(end - scene.Elapsed - 1, hasToken: false);
+        Assert.That(scene.Now.IsQuorate);
+        scene.Time.Advance(TimeSpan.FromMilliseconds(1));
+        scene.Evaluator.Expire();
         Assert.That(scene.Now.UnknownReason, Is.EqualTo(QuorumUnknownReason.LeaseUnavailable));
         Assert.That(scene.Now.Error?.Message, Does.Contain("No such socket. Let this process reach the cpg service"));
     }
@@ -207,6 +209,18 @@ public sealed class NodeLeaseTests
         lease.Connected();
         lease.CountersRead(new TokenReading(new TokenState(1, 1, 1, 1), false, default), isCurrent: true);
         lease.Renew(9);
+        Assert.That(lease.End, Is.Null);
+    }
+
+    [Test]
+    public void Reload_gives_no_lease_that_nothing_has_proved([Values(3000, 6000)] int consensus)
+    {
+        SuspendableTimeProvider time = new();
+        NodeLease lease = new(TimeSpan.FromMilliseconds(LeaseScene.Margin), time);
+        lease.ConfigurationRead(new(LeaseScene.TimingOf(3000, 3600, 700), null, OnlyTiming: false, time.Now()));
+
+        lease.ConfigurationRead(new(LeaseScene.TimingOf(3000, consensus, 700), null, OnlyTiming: true, time.Now()));
+
         Assert.That(lease.End, Is.Null);
     }
 

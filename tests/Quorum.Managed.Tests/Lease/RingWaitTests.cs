@@ -89,6 +89,22 @@ public sealed class RingWaitTests
         Assert.That(_wait.Outside, Is.EqualTo(new OutsideLeases(17, null)));
     }
 
+    // It can still have a lease, although all nodes of the new list are members.
+    [Test]
+    public void Member_that_was_deleted_from_the_node_list_is_waited_for(
+        [Values(1, 2)] int deleted, [Values(13UL, 17UL)] ulong next)
+    {
+        NodeList listed = LeaseScene.Nodes(1, 2, 3, 4, 5);
+        NodeList gone = [.. LeaseScene.Nodes(6, 7).Take(deleted)];
+        Report(9, [.. listed, .. gone], at: 0);
+        _ = End();
+
+        Report(next, listed, at: 30, left: gone);
+
+        Assert.That(End(), Is.EqualTo(At(40)));
+        Assert.That(_wait.Outside?.StartedBy, Is.EqualTo(At(30)));
+    }
+
     [Test]
     public void Each_count_of_entries_tells_rings_apart()
     {

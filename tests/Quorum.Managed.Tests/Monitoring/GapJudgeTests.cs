@@ -331,6 +331,51 @@ public sealed class GapJudgeTests
     }
 
     [Test]
+    public void Doubt_counts_from_the_second_of_two_stalls([Values] bool isSuspension)
+    {
+        GapJudge judge = Connect(new());
+        AnswerWithStall(judge, _time.GetUtcNow());
+        _time.Advance(TimeSpan.FromSeconds(5));
+
+        if (isSuspension)
+        {
+            judge.Resumed(isUndated: false);
+        }
+        else
+        {
+            AnswerWithStall(judge, _time.GetUtcNow());
+        }
+
+        AssertDoubtBeginsNow(judge);
+    }
+
+    [Test]
+    public void Earlier_stall_that_is_read_after_a_suspension_does_not_shorten_its_doubt()
+    {
+        GapJudge judge = Connect(new());
+        judge.Resumed(isUndated: false);
+
+        AnswerWithStall(judge, _time.GetUtcNow().AddSeconds(-5));
+
+        AssertDoubtBeginsNow(judge);
+    }
+
+    [Test]
+    public void Wall_clock_that_is_set_during_a_stall_does_not_shorten_its_doubt([Values(-60, -5, 5, 60)] int seconds)
+    {
+        GapJudge judge = Connect(new());
+        Answer(judge);
+        AnsweredRequest before = Request();
+        _time.Advance(TimeSpan.FromSeconds(10));
+        _time.JumpWallClock(TimeSpan.FromSeconds(seconds));
+        judge.Silent(before);
+
+        AnswerWithStall(judge, _time.GetUtcNow());
+
+        AssertDoubtBeginsNow(judge);
+    }
+
+    [Test]
     public void Suspension_is_no_gap_for_a_monitor_that_waits_for_nothing()
     {
         GapJudge judge = Connect(new() { RecoverySettleTime = TimeSpan.Zero });
@@ -414,6 +459,18 @@ public sealed class GapJudgeTests
         Answer(judge);
 
         Assert.That(judge.Doubt, Does.Contain("stalled"));
+    }
+
+    // Tokens come all the time. The daemon can give outdated answers for both timeouts and a second.
+    private void AssertDoubtBeginsNow(GapJudge judge)
+    {
+        Answer(judge);
+        _time.Advance(TimeSpan.FromMilliseconds(7599));
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.True);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Answer(judge);
+        Assert.That(judge.IsPending, Is.False);
     }
 
     private void AnswerWithStall(GapJudge judge, DateTimeOffset end) => judge.Answered(

@@ -382,6 +382,22 @@ public sealed class GapTests
         Assert.That(Now.IsQuorate, $"{Now}");
     }
 
+    // Tokens come, but the other nodes may still be about to exclude this one.
+    [Test]
+    public void A_machine_that_was_suspended_while_the_monitor_ran_is_doubted_for_the_timeouts([Values] bool reconnects)
+    {
+        MakeQuorate();
+        _time.Sleep(TimeSpan.FromHours(1));
+        if (reconnects)
+        {
+            _evaluator.Disconnected(new IOException("Gone."));
+            Connect();
+        }
+
+        Ask(look: false);
+        Assert.That(AskUntilQuorate(), Is.InRange(Learning, Learning + TimeSpan.FromSeconds(1)));
+    }
+
     // Nobody knows when that was.
     [Test]
     public void A_machine_that_was_suspended_before_the_monitor_started_is_doubted_until_the_token_comes()

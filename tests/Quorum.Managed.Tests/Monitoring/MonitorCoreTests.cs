@@ -66,6 +66,41 @@ public sealed class MonitorCoreTests
         Assert.That(isWatched ? (await core.WatchAsync(default).FirstAsync()).IsQuorate : period.Lasts, Is.False);
     }
 
+    // The node is cut off. Nobody reads the state, and the monitor asks nothing. Times are in milliseconds.
+    [TestCase(20_000, LeaseScene.Consensus, LeaseScene.Lease, Description = "the lease ends")]
+    [TestCase(20_000, 3000, 3000 - LeaseScene.Margin, Description = "a reload has shortened the lease")]
+    [TestCase(2000, LeaseScene.Consensus, 2000, Description = "the yes becomes too old first")]
+    public void QuorumLost_is_cancelled_at_the_end_of_a_leased_yes_and_not_before(
+        int maxStaleness, int consensus, int lasts)
+    {
+        using MonitorCore core = Leased(maxStaleness);
+        (QuoratePeriod period, CancellationToken lost) = (core.Period!, core.QuorumLost);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Prove(core);
+        core.ConfigurationRead(new(TimingOf(consensus), null, OnlyTiming: true, _time.Now()));
+
+        _time.Advance(TimeSpan.FromMilliseconds(lasts - 1));
+        Assert.That(period.IsLost, Is.False);
+        _time.Advance(TimeSpan.FromMilliseconds(2));
+        Assert.That(period.IsLost, Is.True);
+        Wait.Until(() => lost.IsCancellationRequested && AreCancelled(period), "the cancellation");
+    }
+
+    // The process was suspended, and its timers have not run yet.
+    [Test]
+    public void Reader_does_not_see_a_lease_that_has_ended([Values] bool readsToken)
+    {
+        using MonitorCore core = Leased(maxStaleness: 20_000);
+        CancellationToken lost = core.QuorumLost;
+
+        _time.Jump(TimeSpan.FromMilliseconds(LeaseScene.Lease - 1));
+        Assert.That(SeesLoss(), Is.False);
+        _time.Jump(TimeSpan.FromMilliseconds(1));
+        Assert.That((SeesLoss(), lost.IsCancellationRequested), Is.EqualTo((true, true)));
+
+        bool SeesLoss() => readsToken ? core.QuorumLost.IsCancellationRequested : !core.Current.IsQuorate;
+    }
+
     [Test]
     public async Task Listener_of_metrics_does_not_run_on_the_thread_that_finds_a_yes_too_old([Values] bool isReader)
     {
@@ -143,6 +178,36 @@ public sealed class MonitorCoreTests
 
     private static bool AreCancelled(QuoratePeriod period) =>
         period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested;
+
+    private static TokenTiming TimingOf(int consensus) =>
+        LeaseScene.TimingOf(LeaseScene.Token, consensus, LeaseScene.Retransmit);
+
+    // Its lease has just been renewed.
+    private MonitorCore Leased(int maxStaleness)
+    {
+        QuorumMonitorOptions options =
+            new() { Assurance = QuorumAssurance.Leased, MaxStaleness = TimeSpan.FromMilliseconds(maxStaleness) };
+        MonitorCore core = new(options, _identity, _time, static _ => { });
+        core.Connected(_time.Now(), null);
+        core.Notified(new QuorumChanged(true, Ring, LeaseScene.All), _time.Now());
+        for (int second = 0; second < 5; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            Prove(core);
+        }
+
+        Assert.That(core.Current.IsQuorate);
+        return core;
+    }
+
+    private void Prove(MonitorCore core)
+    {
+        ConfiguredVotes votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1));
+        core.ConfigurationRead(new(TimingOf(LeaseScene.Consensus), votes, OnlyTiming: false, _time.Now()));
+        core.ProofRead(new(new RingProof(Ring, _time.Now()), null));
+        TokenReading counters = new(new TokenState(1, 1, 1, 1), false, _time.Now());
+        _ = core.Answered(true, _time.Now(), core.Facts.Notifications, counters, null);
+    }
 
     private MonitorCore Quorate(Action<QuorumSnapshot> changed, TimeProvider? time = null)
     {

@@ -198,6 +198,42 @@ public sealed class MonitorEvaluatorTests : EvaluatorFixture
         Assert.That(Now.Error, Is.Null);
     }
 
+    // A reading can end after its connection, and the timer of the last yes still runs.
+    [Test]
+    public void Nothing_brings_a_yes_back_after_the_end_of_its_connection(
+        [Values("timer", "answer", "notification", "configuration", "proof", "names")] string late)
+    {
+        MakeQuorate();
+        Evaluator.Disconnected(new IOException("Gone."));
+
+        Action happen = late switch
+        {
+            "timer" => Evaluator.Expire,
+            "answer" => () => Answer(true),
+            "notification" => () => Notify(C, All, true),
+            "configuration" => () => Evaluator.ConfigurationRead(new(null, null)),
+            "proof" => () => Evaluator.ProofRead(new(null, null)),
+            _ => () => Evaluator.ServiceRead(
+                new NamesReading(new(ClusterPartKind.Configuration, Time.GetUtcNow(), null), null)),
+        };
+        happen();
+
+        Expect(QuorumState.Unknown, QuorumUnknownReason.Disconnected);
+    }
+
+    [TestCase(true, QuorumState.Unknown, QuorumUnknownReason.AwaitingDevice)]
+    [TestCase(false, QuorumState.Quorate, QuorumUnknownReason.None)]
+    public void Vote_of_a_device_is_awaited_although_a_refused_reload_has_deleted_the_votes(
+        bool mayHaveDevice, QuorumState state, QuorumUnknownReason reason)
+    {
+        MakeQuorate();
+        Evaluator.ConfigurationRead(new(null, null) { Lost = new(mayHaveDevice) });
+
+        Evaluator.Notified(new NodeListChanged(B, Nodes(1, 2), NodeList.Empty, Third), Time.Now());
+
+        Expect(state, reason);
+    }
+
     [Test]
     public void A_node_that_left_while_there_was_no_connection_has_left([Values] bool isV0)
     {

@@ -44,6 +44,36 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
             });
     }
 
+    // The caller would otherwise act as a member that the others do not know.
+    [Test]
+    public async Task Join_that_is_refused_throws([Values] bool blocks) => await WithAnswersAsync(
+        () => ConnectAsync(),
+        [
+            [Bytes(new CpgLocalGetResponse(CorosyncError.Ok, new NodeId(1)).WriteTo)],
+            [Members()],
+            [Status(CpgJoinRequest.ResponseId, (int)CorosyncError.Access)],
+        ],
+        connection =>
+        {
+            QuorumException? error = blocks
+                ? Assert.Catch<QuorumException>(() => connection.Join("refused"))
+                : Assert.CatchAsync<QuorumException>(() => connection.JoinAsync("refused").AsTask());
+            Assert.That((error?.Error, connection.Self), Is.EqualTo((CorosyncError.Access, (CpgMember?)null)));
+            return Task.CompletedTask;
+        });
+
+    [Test]
+    public async Task Leave_without_a_join_throws([Values] bool blocks) => await WithAnswersAsync(
+        () => ConnectAsync(),
+        [[Bytes(new CpgLocalGetResponse(CorosyncError.Ok, new NodeId(1)).WriteTo)]],
+        connection =>
+        {
+            _ = blocks
+                ? Assert.Throws<InvalidOperationException>(connection.Leave)
+                : Assert.ThrowsAsync<InvalidOperationException>(() => connection.LeaveAsync().AsTask());
+            return Task.CompletedTask;
+        });
+
     // A connection that just closes while a ring is formed can end before its join, and the process stays a member.
     [Test]
     public async Task Join_that_is_given_up_is_ended_in_order_before_the_connection_closes()

@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using Quorum.Managed.TestSupport;
+using Quorum.Managed.TestSupport.Raw;
+
+namespace Quorum.Managed.TestPeer;
+
+// Loses quorum when it cannot start any more threads, and prints which tokens are cancelled. It needs a large
+// DOTNET_Thread_DefaultStackSize, because it limits its addresses: a limit of processes does not hold for root.
+internal static class ThreadlessPeer
+{
+    private const long FreeAddresses = 256L << 20;
+
+    public static int Run()
+    {
+        // The runtime would end the process if the pool wanted another thread.
+        _ = ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1);
+        SuspendableTimeProvider time = new();
+        using RawOldDaemon daemon = new(is2x: false);
+        QuorumConnectionOptions connection = new()
+        {
+            Endpoint = QuorumEndpoint.Path(daemon.Path),
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
+        };
+        QuorumMonitor monitor =
+            new(new() { Assurance = QuorumAssurance.None, MaxStaleness = Wait.Bound, Connection = connection }, time);
+        monitor.Start();
+        CancellationToken ofFinishedWork = default;
+        Task run = monitor.RunWhileQuorateAsync(lost => Task.FromResult(ofFinishedWork = lost));
+        Wait.ForAsync(run).GetAwaiter().GetResult();
+        CancellationToken quorumLost = monitor.QuorumLost;
+        Print();
+
+        UseUpThreads();
+        time.Jump(2 * Wait.Bound);
+        _ = monitor.Current;
+
+        // If a thread has ended meanwhile, another one can start, and tells finished work a moment later.
+        Wait.Until(() => ofFinishedWork.IsCancellationRequested, "the cancellation for finished work");
+        Print();
+        return 0;
+
+        void Print() =>
+            Console.WriteLine($"{quorumLost.IsCancellationRequested} {ofFinishedWork.IsCancellationRequested}");
+    }
+
+    private static void UseUpThreads()
+    {
+        using Process self = Process.GetCurrentProcess();
+        using Process limit =
+            Process.Start("prlimit", [$"--pid={self.Id}", $"--as={self.VirtualMemorySize64 + FreeAddresses}"]);
+        limit.WaitForExit();
+        ArgumentOutOfRangeException.ThrowIfNotEqual(limit.ExitCode, 0);
+        try
+        {
+            while (true)
+            {
+                new Thread(static () => new TaskCompletionSource().Task.Wait()) { IsBackground = true }.Start();
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // That was the last one.
+        }
+    }
+}
