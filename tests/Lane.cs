@@ -57,6 +57,9 @@ internal static class Lane
     /// <summary>Builds the site.</summary>
     public const string Site = nameof(Site);
 
+    /// <summary>Builds the previous release from the git history.</summary>
+    public const string Former = nameof(Former);
+
     // Tests that run a second time, in other surroundings.
 
     /// <summary>Runs in CI over sockets too. Its clusters take their transport from QUORUM_TEST_IPC.</summary>

@@ -13,8 +13,8 @@ public sealed partial class SourceTests
     // Its time is virtual.
     private const string Simulated = "tests/Quorum.Managed.Simulation.Tests/";
 
-    // Earlier samples, as people have copied them. They are only compiled.
-    private const string Copied = "tests/compatibility/";
+    // These programs stand for users' code, and are no tests.
+    private const string UserPrograms = "tests/compatibility/";
 
     // Work that the pages show. These files are no tests.
     private static readonly string[] Shown =
@@ -31,9 +31,19 @@ public sealed partial class SourceTests
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
                 .Where(path => path is not BoundedWait && !Shown.Contains(path))
                 .Where(path => !path.StartsWith(Simulated, StringComparison.Ordinal))
-                .Where(path => !path.StartsWith(Copied, StringComparison.Ordinal)),
+                .Where(path => !path.StartsWith(UserPrograms, StringComparison.Ordinal)),
             Is.Empty,
             "a test waits for the event itself, with a time limit");
+
+    // Nobody can review a compiled file, and each version of it stays in every clone. Like git, this test takes a file
+    // with a zero byte for binary, whatever its name.
+    [Test]
+    public void Only_captured_bytes_fuzzing_inputs_and_pictures_are_binary() =>
+        Assert.That(
+            TrackedFiles().Where(static path => !BinaryData().IsMatch(path))
+                .Where(static path => File.ReadAllBytes(Path.Combine(Repository.Root, path)).Contains((byte)0)),
+            Is.Empty,
+            "no compiled file or package belongs into git: build it when it is needed");
 
     // Whoever registers an address or a package before the project does decides what its users read and run.
     [Test]
@@ -41,9 +51,7 @@ public sealed partial class SourceTests
     {
         string[] naming =
         [
-            // Assemblies of earlier releases stay as they were.
             .. TrackedFiles().Where(static path => path is not "Directory.Build.props")
-                .Where(static path => !path.EndsWith(".dll", StringComparison.Ordinal))
                 .Where(static path => NamesAddress(File.ReadAllText(Path.Combine(Repository.Root, path)))),
         ];
         Assert.That(naming, Is.Empty);
@@ -85,6 +93,9 @@ public sealed partial class SourceTests
         Assert.That(files, Is.Not.Empty, "this is a checkout");
         return [.. files.Where(static path => File.Exists(Path.Combine(Repository.Root, path)))];
     }
+
+    [GeneratedRegex(@"/Golden/[^/]+\.bin$|^tests/fuzz/corpus/[^.]+$|\.png$")]
+    private static partial Regex BinaryData();
 
     [GeneratedRegex(@"https?://[\w./-]*quorum-managed", RegexOptions.IgnoreCase)]
     private static partial Regex OwnAddress();

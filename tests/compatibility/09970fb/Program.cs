@@ -38,8 +38,6 @@ await using (FakeLeaderElection fake = new())
     RunWhileLeaderOptions once = new() { Restart = false };
     fake.Lead();
     Check(!await fake.RunWhileLeaderAsync((_, lost) => fake.ResignAsync(lost), once), "resignation");
-#if !BINARY
-    // Now an extension method: see removed.xml.
     fake.Lead(TimeSpan.FromSeconds(2));
     bool hasFinished = await fake.RunWhileLeaderAsync(
         (_, lost) =>
@@ -49,7 +47,6 @@ await using (FakeLeaderElection fake = new())
         },
         once with { Grace = TimeSpan.FromSeconds(1.9) });
     Check(!hasFinished, "cut");
-#endif
 }
 
 Console.WriteLine("all right");

@@ -1,5 +1,4 @@
 // A program written for commit 8653aac. It must go on to compile and to run, so it is never changed.
-// What a program can use only after it was compiled again is between "#if !BINARY" and "#endif".
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -40,21 +39,17 @@ QuorumConnectionOptions options = new()
     Model = QuorumModel.V1,
     WaitStrategy = WaitStrategy.Adaptive,
     Context = "context",
-#if !BINARY
     Callbacks = new QuorumCallbacks { QuorumChanged = Callbacks.OnQuorum, NodeListChanged = Callbacks.OnNodes },
-#endif
 };
 using (QuorumConnection connection = QuorumConnection.Connect(options))
 {
     Check(connection.GetQuorate() && connection.QuorumType == QuorumType.Set, "quorate");
     connection.TrackStart(TrackFlags.Current | TrackFlags.Changes);
-#if !BINARY
     while (Callbacks.Calls < 2)
     {
         connection.Dispatch(DispatchFlags.One);
     }
 
-#endif
     connection.TrackStop();
     Check((string?)connection.Context == "context" && connection.Daemon.ProcessId != 0, "connection");
 }
@@ -63,9 +58,7 @@ await using (QuorumConnection old = await QuorumConnection.ConnectAsync(new Quor
 {
     Endpoint = QuorumEndpoint.Parse(endpoint),
     Model = QuorumModel.V0,
-#if !BINARY
     CallbacksV0 = new QuorumCallbacksV0 { QuorumChanged = Callbacks.OnQuorumV0 },
-#endif
 }))
 {
     Check(await old.GetQuorateAsync(), "model V0");
@@ -98,9 +91,7 @@ QuorumMonitorOptions monitorOptions = new()
 {
     Connection = new() { Endpoint = QuorumEndpoint.Parse(endpoint) },
     MaxStaleness = TimeSpan.FromSeconds(5),
-#if !BINARY
     RecoverySettleTime = TimeSpan.FromMilliseconds(1),
-#endif
     ProbeInterval = TimeSpan.FromMilliseconds(100),
     Name = "mine",
 };
@@ -190,7 +181,6 @@ internal static partial class Program
     }
 }
 
-#if !BINARY
 internal static class Callbacks
 {
     public static int Calls { get; private set; }
@@ -204,7 +194,6 @@ internal static class Callbacks
     public static void OnQuorumV0(QuorumConnection connection, QuorumNotificationV0 notification) =>
         Calls += notification.RingSequence > 0 ? 1 : 0;
 }
-#endif
 
 internal sealed class Service(QuorumMonitor monitor, ILogger<Service> logger)
     : QuorateBackgroundService(monitor, new RunWhileQuorateOptions { SettleTime = TimeSpan.FromMilliseconds(1) }, logger)
@@ -213,9 +202,7 @@ internal sealed class Service(QuorumMonitor monitor, ILogger<Service> logger)
 
     protected override async Task ExecuteWhileQuorateAsync(CancellationToken quorumLost)
     {
-#if !BINARY
         Program.Check(Monitor.Current.IsQuorate, "monitor of a service");
-#endif
         Working.TrySetResult();
         await new TaskCompletionSource().Task.WaitAsync(quorumLost);
     }
