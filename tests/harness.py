@@ -79,8 +79,11 @@ def check_out(release, projects):
         archive = subprocess.run(['git', '-C', ROOT, 'archive', release], capture_output=True, check=False)
         if archive.returncode != 0:
             fail(3, f'the git history lacks {release}. In a shallow clone, run: git fetch --unshallow')
-        checkout.mkdir(parents=True)
-        subprocess.run(['tar', '-x', '-C', checkout], input=archive.stdout, check=True)
+        # After an interruption, half of the files must not count as the release.
+        unfinished = checkout.with_name(f'{checkout.name}.unfinished')
+        unfinished.mkdir(parents=True, exist_ok=True)
+        subprocess.run(['tar', '-x', '-C', unfinished], input=archive.stdout, check=True)
+        unfinished.rename(checkout)
     for project in projects:
         if not (output(checkout, project) / ('quorum.dll' if project == 'Cli' else 'Quorum.Managed.dll')).exists():
             # Up to 0.7.0, a new advisory fails the build.
