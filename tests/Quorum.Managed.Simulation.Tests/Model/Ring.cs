@@ -6,7 +6,6 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class Ring(ulong sequence, NodeSet members)
 {
     private readonly Moment[] _passedAt = new Moment[10];
-    private readonly Moment _proposedAt = Scheduler.Now;
     private Moment _lastPassAt;
     private Moment _gapEndedAt;
 
@@ -15,6 +14,9 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     public NodeSet Members => members;
 
     public RingId Id => new(new NodeId((uint)members.Lowest), sequence);
+
+    // When the last of its members took it. Its proposal can have waited in the network for long.
+    public Moment CommittedAt { get; set; }
 
     // Whether it has had the majority, by the list of any of its members.
     public bool IsExclusive { get; set; }
@@ -45,7 +47,7 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     public TimeSpan Consensus { get; private set; }
 
     // The numbers do not show that, because a new machine knows none.
-    public bool IsOlderThan(Ring other) => _proposedAt < other._proposedAt;
+    public bool IsOlderThan(Ring other) => CommittedAt < other.CommittedAt;
 
     // The last time at which its token had stood still for longer than on an idle ring.
     public Moment LastGapAt(Timing timing) =>

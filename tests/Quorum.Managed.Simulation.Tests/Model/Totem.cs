@@ -293,7 +293,7 @@ internal sealed class Totem
     private void Commit(Ring ring)
     {
         (_phase, _node.RingSequence) = (Phase.Commit, ring.Sequence);
-        ring.Origins[_node.Id] = (Ring, _delivered);
+        (ring.Origins[_node.Id], ring.CommittedAt) = ((Ring, _delivered), Scheduler.Now);
         Counters.Commits++;
         _join.Stop();
         _consensus.Stop();
