@@ -81,6 +81,7 @@ internal sealed partial class Checker
         Require(
             now is not { IsQuorate: true, IsChanging: false, IsExclusive: null } || last.IsQuorate || options.AsksOnce
                 || Cluster.Configuration.Lack == Lack.NodeList || world.HasHadBursts
+                || (process.Node.RefusedAt is not null && client.Readings.HadNoVotes)
                 || process.Node.Daemon is not { IsSteady: true } daemon || daemon.ServesSince > process.ConnectedAt
                 || Moment.Later(daemon.TroubledUntil, process.WellSince) > process.ConnectedAt - LongestPause
                 || client.FirstRing?.Ring != daemon.Totem.Ring || client.FirstRing.Value.IsChanging,
