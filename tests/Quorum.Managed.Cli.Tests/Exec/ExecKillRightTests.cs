@@ -59,6 +59,28 @@ public sealed class ExecKillRightTests : ExecFixture
         await NothingLivesAsync();
     }
 
+    // The end of exec's connection tells the other candidates that the command has ended. Here the container outlives
+    // exec, and the guard keeps the connection open. The guard is suspended, so it cannot give up before exec does.
+    [Test]
+    public async Task Leader_whose_command_cannot_be_killed_ends_without_leaving_the_election()
+    {
+        string[] outliving = ["sh", "-c", "\"$@\"; echo ended $?; exec sleep 1000", "sh"];
+        await using NodeProcess exec = InContainer(
+            [.. outliving, .. RefusingSignals(Errno.EPERM), .. Alone("--leader", "exec " + Sleeps)]);
+        await StartedAsync(exec);
+        int guard = GuardOf(exec);
+        Kill(guard, (int)SignalNumber.Stop);
+        await Wait.UntilAsync(() => StateOf(guard) == 'T', "the suspension of the guard");
+        LoseQuorum();
+        Assert.That(await exec.ReadLineAsync(Wait.Bound), Is.EqualTo("ended 125"), exec.Error);
+
+        await using CpgConnection candidate = await CpgConnection.ConnectAsync(PatientOptions.At(Simulator.Endpoint));
+        await candidate.JoinAsync("quorum_managed.election." + _name);
+        CpgGroupChanged group = (CpgGroupChanged)await Wait.ForAsync(
+            candidate.ReadNotificationsAsync(), static each => each is CpgGroupChanged, "the members of the election");
+        Assert.That(group.Members, Has.Count.EqualTo(2), "exec and this candidate");
+    }
+
     // hidepid shows all processes to the group that gid names, and to a process with CAP_SYS_PTRACE.
     [Test]
     public async Task Refused_sigkill_ends_the_container_even_if_proc_hides_the_command([Values] bool hasCapability)

@@ -43,6 +43,21 @@ public sealed class ExecMachineTests : ChildrenFixture
     }
 
     [Test]
+    public void Time_to_settle_begins_again_after_each_loss()
+    {
+        Create(Options);
+        Script.HasTime = false;
+        Script.Holds = true;
+        _ = Step();
+        Moment lostAt = Libc.Now;
+        Script.Holds = false;
+        _ = Step();
+        Script.Holds = true;
+        _ = Step();
+        Assert.That(Script.HeldFor, Is.LessThanOrEqualTo(Libc.Now - lostAt));
+    }
+
+    [Test]
     public void Guard_gets_the_times_with_the_start_and_with_each_renewal([Values] bool isStopping)
     {
         Create(Options);
@@ -202,6 +217,9 @@ public sealed class ExecMachineTests : ChildrenFixture
 
         public bool IsReleased { get; set; }
 
+        // For how long exec last believed that it has had the permission.
+        public TimeSpan HeldFor { get; private set; } = TimeSpan.MaxValue;
+
         public override string Subject => "the test's permission";
 
         public override string Granted => "permitted";
@@ -236,7 +254,11 @@ public sealed class ExecMachineTests : ChildrenFixture
         {
         }
 
-        public override bool CanStart(TimeSpan held) => HasTime;
+        public override bool CanStart(TimeSpan held)
+        {
+            HeldFor = held;
+            return HasTime;
+        }
 
         public override void Release() => IsReleased = true;
 
