@@ -18,6 +18,9 @@ public sealed class EarlyStopTests
     private readonly TaskCompletionSource<CancellationToken> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // Ends work that was never cancelled. The election would wait for that work forever, because the clock is fake.
+    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     [Test]
     public async Task Strict_service_is_cancelled_one_grace_before_the_lease_ends()
     {
@@ -39,7 +42,7 @@ public sealed class EarlyStopTests
     private Task WorkAsync(CancellationToken lost)
     {
         _ = _started.TrySetResult(lost);
-        return Task.Delay(Timeout.Infinite, lost);
+        return _over.Task.WaitAsync(lost);
     }
 
     private async Task AssertCancelledInTimeAsync(BackgroundService job, Action cutOff)
@@ -48,7 +51,15 @@ public sealed class EarlyStopTests
         CancellationToken lost = await Wait.ForAsync(_started.Task);
         cutOff();
         _time.Advance(Lease - Grace);
-        await Wait.UntilAsync(() => lost.IsCancellationRequested, "the cancellation");
+        try
+        {
+            await Wait.UntilAsync(() => lost.IsCancellationRequested, "the cancellation");
+        }
+        finally
+        {
+            _over.SetResult();
+        }
+
         await Wait.ForAsync(job.StopAsync(CancellationToken.None));
     }
 
