@@ -121,7 +121,10 @@ internal sealed class Node(Cluster cluster, int id)
     {
         (ReloadedAt, Configuration) = (File == Configuration ? ReloadedAt : Scheduler.Now, File);
         Links += File.All;
-        Scheduler.After(TimeSpan.FromMilliseconds(10), () => Links = Configuration.All);
+        if (Links != File.All)
+        {
+            Scheduler.After(TimeSpan.FromMilliseconds(10), () => Links = Configuration.All);
+        }
     }
 
     // After each change of its ring, its list or its expected votes.
