@@ -12,8 +12,10 @@ internal sealed class Lock
     // How often that step has taken it with TryEnter.
     private int _turns;
 
-    // Whether the monitor of an election's lease has used it.
-    public bool IsOfLease { get; private set; }
+    // The last run in which the monitor of an election's lease has used it. A static lock outlives its seed.
+    private int? _leaseRun;
+
+    public bool IsOfLease => _leaseRun == Scheduler.Runs;
 
     public Scope EnterScope()
     {
@@ -30,7 +32,7 @@ internal sealed class Lock
         }
 
         _depth = Scheduler.Depth;
-        IsOfLease |= Scheduler.IsLeaseStep;
+        _leaseRun = Scheduler.IsLeaseStep ? Scheduler.Runs : _leaseRun;
         Scheduler.Current!.Locks.Add(this);
     }
 

@@ -38,10 +38,14 @@ internal static class Scheduler
 
     public static bool IsStopped { get; set; }
 
+    // How often this process has begun again.
+    public static int Runs { get; private set; }
+
     private static bool CanInterrupt => !IsAtomic && Depth < Deepest && !ExecutionContext.IsFlowSuppressed();
 
     public static void Reset()
     {
+        Runs++;
         Steps.Clear();
         Runtime.Reset();
         (Now, Current, Depth, Hash) = (default, null, 0, 0);
