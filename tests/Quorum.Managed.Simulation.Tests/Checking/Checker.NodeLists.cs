@@ -67,15 +67,20 @@ internal sealed partial class Checker
 
     // A monitor's fencing token is the number of its ring. A machine that is retired takes the numbers that it knows
     // with it.
-    private void CheckRingToken(UserProcess process, QuorumSnapshot snapshot)
+    private void CheckRingToken(Client client, QuorumSnapshot snapshot)
     {
         if (snapshot.FencingToken is null)
         {
             return;
         }
 
-        Ring? ring = process.Node.ExclusiveRings.FindLast(one => one.Sequence == snapshot.RingSequence);
-        Require(ring is not null, $"{process} has a fencing token without a majority");
+        // A majority of the list before shares a node with each majority of the present one.
+        (UserProcess process, Node node) = (client.Process, client.Process.Node);
+        Ring? ring = node.ExclusiveRings.FindLast(one => one.Sequence == snapshot.RingSequence);
+        Require(
+            ring is not null || (client.Readings.VotesAt < node.ReloadedAt + Slack
+                && node.FormerConfiguration?.IsExclusive(NodeSet.Of(snapshot.Members)) == true),
+            $"{process} has a fencing token without a majority");
         if (ring is not null && _tokenRing?.IsOlderThan(ring) != false)
         {
             Require(

@@ -69,7 +69,7 @@ internal sealed partial class Checker(World world)
                     || client.Listed is not var (listed, listedAt) || listed.Sequence == snapshot.RingSequence
                     || WithDrift(Now - TrueMoment(process, snapshot.ConfirmedAt)) > Now - listedAt,
                 $"{process} confirms ring {snapshot.RingSequence} by a question that it sent after its end");
-            CheckRingToken(process, snapshot);
+            CheckRingToken(client, snapshot);
         }
 
         if (options.Assurance == QuorumAssurance.Leased)

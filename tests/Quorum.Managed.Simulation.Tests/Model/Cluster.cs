@@ -80,6 +80,8 @@ internal sealed class Node(Cluster cluster, int id)
     // What its corosync runs with, or has run with last.
     public Configuration Configuration { get; private set; } = cluster.Configuration;
 
+    public Configuration? FormerConfiguration { get; private set; }
+
     public Timing Timing => Configuration.Timing;
 
     // It takes no packets from a node that it does not list, and sends none to it.
@@ -119,7 +121,11 @@ internal sealed class Node(Cluster cluster, int id)
     // The model delivers a message with the token, and so a node that is deleted needs a moment to get the reload.
     public void TakeFile()
     {
-        (ReloadedAt, Configuration) = (File == Configuration ? ReloadedAt : Scheduler.Now, File);
+        if (File != Configuration)
+        {
+            (ReloadedAt, FormerConfiguration, Configuration) = (Scheduler.Now, Configuration, File);
+        }
+
         Links += File.All;
         if (Links != File.All)
         {
