@@ -93,7 +93,7 @@ public sealed class LeaderPermissionTests
     }
 
     [Test]
-    public async Task Lost_term_is_kept_until_exec_releases_it()
+    public async Task Lost_term_is_kept_until_exec_releases_it_and_stands_for_the_next()
     {
         FakeTerm term = Lead(end: null);
         term.Lose();
@@ -102,6 +102,8 @@ public sealed class LeaderPermissionTests
         Assert.That(term.Ended.IsCompleted, Is.False);
         Permission.Release();
         await Wait.ForAsync(term.Ended);
+        _ = _source.Give(token: 8);
+        Assert.That(TakeTerm(), Is.EqualTo(8));
     }
 
     private FakeTerm Lead(Moment? end)
@@ -110,6 +112,13 @@ public sealed class LeaderPermissionTests
         term.MinRemaining = end is null ? null : MinRemaining;
         Permission.Start(static () => { });
         Permission.Read(Now);
+        Assert.That(TakeTerm(), Is.EqualTo(7));
+        return term;
+    }
+
+    // Returns its fencing token.
+    private ulong TakeTerm()
+    {
         Wait.Until(
             () =>
             {
@@ -117,7 +126,6 @@ public sealed class LeaderPermissionTests
                 return Permission.IsHeld;
             },
             "the term");
-        Assert.That(Permission.Token, Is.EqualTo(7));
-        return term;
+        return Permission.Token;
     }
 }
