@@ -8,7 +8,10 @@ namespace Quorum.Managed.Ipc.Tests;
 public sealed class HostilePeerTests
 {
     private const int RoundsOfASeed = 5000;
-    private const int MostAllocated = 64 << 10;
+
+    // A length that is a lie would cost gigabytes. At the first use of a type, the runtime can allocate 128 KB on this
+    // thread for its table of static fields.
+    private const int MostAllocated = 1 << 20;
     private static readonly byte[] Ask = new byte[16];
 
     [Test]
@@ -21,7 +24,7 @@ public sealed class HostilePeerTests
             int refusals = 0;
             for (int round = 0; round < RoundsOfASeed * Rounds.Factor; round++)
             {
-                Random random = new(HashCode.Combine(seed, round));
+                Random random = new(Rounds.SeedOf(seed, round));
                 bool answered = await RunAsync(random, string.Create(CultureInfo.InvariantCulture, $"{seed}/{round}"));
                 answers += answered ? 1 : 0;
                 refusals += answered ? 0 : 1;

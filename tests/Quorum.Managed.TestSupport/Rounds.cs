@@ -22,6 +22,10 @@ public static class Rounds
     /// <summary>Some fixed seeds, and <see cref="Seed"/>.</summary>
     public static IEnumerable<int> Seeds => [1, 2, 3, Seed];
 
+    /// <summary>The seed of one round. Unlike <see cref="HashCode"/>, it is the same in each process.</summary>
+    public static int SeedOf(int seed, int round) =>
+        (int)(unchecked((((ulong)seed << 32) | (uint)round) * 0x9E3779B97F4A7C15) >> 33);
+
     /// <summary>The size of a campaign.</summary>
     public static T Count<T>(T usually, T inLongRun) => IsLong ? inLongRun : usually;
 

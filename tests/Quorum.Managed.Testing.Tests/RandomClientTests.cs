@@ -40,7 +40,7 @@ public sealed class RandomClientTests(IpcConnectionType transport) : FaultFixtur
         int granted = 0;
         for (int round = 0; round < count; round++)
         {
-            Random random = new(HashCode.Combine(seed, round));
+            Random random = new(Rounds.SeedOf(seed, round));
             using RawClient client = RawClient.Open(Simulator, Services[random.Next(Services.Length)]);
             try
             {

@@ -67,7 +67,7 @@ public sealed class HostileDaemon : IDisposable
             }
 
             Interlocked.Increment(ref _connections);
-            Random random = new(HashCode.Combine(Volatile.Read(ref _seed), Interlocked.Increment(ref _attempt)));
+            Random random = new(Rounds.SeedOf(Volatile.Read(ref _seed), Interlocked.Increment(ref _attempt)));
             try
             {
                 new HostileConversation(peer, random, _sharedMemory).Run();

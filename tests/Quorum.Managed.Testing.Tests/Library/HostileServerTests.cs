@@ -84,7 +84,7 @@ public sealed class HostileServerTests(IpcConnectionType transport)
         Dictionary<string, int> failures = new(StringComparer.Ordinal);
         for (int round = 0; round < count; round++)
         {
-            int chosen = HashCode.Combine(seed, round);
+            int chosen = Rounds.SeedOf(seed, round);
             daemon.Choose(chosen);
             if (Try(daemon, new Random(chosen), $"{seed}/{round}") is { } failure)
             {
