@@ -65,7 +65,10 @@ public sealed class PackageContentTests
             .Load($"{Unpacked}/Quorum.Managed.Ipc/buildTransitive/Quorum.Managed.Ipc.targets")
             .Descendants("_QuorumManagedLibc")
             .SelectMany(static item => item.Attribute("Include")!.Value.Split(';'), static (_, name) => "libc!" + name);
-        Assert.That(named, Is.EquivalentTo(imported.Distinct()), "src/Quorum.Managed.Ipc/StaticExecutable.targets");
+
+        // A name is bound for the whole program, so a user's own import can rely on one that we no longer call.
+        string[] kept = ["libc!getegid"];
+        Assert.That(named, Is.EquivalentTo(imported.Union(kept)), "src/Quorum.Managed.Ipc/StaticExecutable.targets");
     }
 
     private static string[] Files(string folder, string pattern) =>
