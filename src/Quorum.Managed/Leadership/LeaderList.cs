@@ -130,12 +130,14 @@ internal sealed class LeaderList(
                 }
             }
 
+            // The process that has named the leader's node can leave during the wait for the value.
+            LeaderInfo? first = question.Leader;
             if (question.MayLackValue)
             {
                 _ = await WaitAsync(question, () => !question.MayLackValue, valueTimeout).ConfigureAwait(false);
             }
 
-            return question.Leader;
+            return question.Leader ?? first;
         }
     }
 

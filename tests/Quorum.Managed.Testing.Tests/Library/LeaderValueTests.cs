@@ -66,6 +66,20 @@ public sealed class LeaderValueTests : SimulatorFixture
         Assert.That((await Wait.ForAsync(answer))?.NodeId.Value, Is.EqualTo(1));
     }
 
+    [Test]
+    public async Task Leader_is_named_although_the_process_that_has_answered_leaves_during_the_wait_for_the_value()
+    {
+        await using CpgConnection leader = await JoinBoardAsync(1);
+        await using CpgConnection hung = await JoinBoardAsync(1);
+        Task<LeaderInfo?> answer = await BeginToAskAsync(2);
+
+        await AnswerAsync(leader, null);
+        await Wait.ForAsync(Task.WhenAny(answer, TimerAsync(1)));
+        await leader.DisposeAsync();
+
+        Assert.That((await Wait.ForAsync(answer))?.NodeId.Value, Is.EqualTo(1));
+    }
+
     private static ValueTask AnswerAsync(CpgConnection process, string? value) =>
         process.SendAsync(Notice.ToBytes(new(LeaderSource.Pacemaker, 7, DateTimeOffset.UnixEpoch, value)));
 
