@@ -23,6 +23,8 @@
 # SDK chooses. QUORUM_UNLOCKED=1 leaves out that check. The SDK must be new enough: deploy/check-runtime.sh.
 set -euo pipefail
 fail() { echo "release: $*" >&2; exit 1; }
+# On standard error, because the output of the second build is discarded.
+step() { printf 'release: [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*" >&2; }
 
 version=${1-}
 [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || fail "give a version, for example 0.2.0 or 0.2.0-rc.1"
@@ -50,6 +52,7 @@ done
 deploy/check-version.sh "$version" || fail "this version is taken"
 grep -qE "^## ${version//./\\.}( |\$)" CHANGELOG.md ||
     fail "CHANGELOG.md has no section '## $version': write it there as '## $version (unreleased)', and commit that"
+step "checking the SDK and the public API"
 deploy/check-runtime.sh || fail "no release is made with this SDK"
 if [[ $version != *-* ]]; then
     for new in src/*/PublicAPI.Unshipped.txt; do
@@ -87,6 +90,7 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 
 work=$(mktemp -d) staged=''
 trap 'rm -rf "$work" ${staged:+"$staged"}' EXIT
+step "restoring the tools"
 dotnet tool restore >"$work/tools.log" 2>&1 ||
     { cat "$work/tools.log" >&2; fail "the tools of .config/dotnet-tools.json cannot be restored. Is NuGet reachable?"; }
 # Beside the target, so that one rename puts all files in place.
@@ -120,15 +124,22 @@ check_records() { # PROJECT..
     done
 }
 
-build() { # SOURCE TARGET PROJECT..
-    local target=$2 programs=$1/artifacts/programs project platform folder file
-    git clone --quiet "$origin" "$1"
-    cd "$1"
+build() { # NAME SOURCE TARGET PROJECT..
+    local name=$1 target=$3 programs=$2/artifacts/programs project platform folder file
+    step "$name: cloning the commit"
+    git clone --quiet "$origin" "$2"
+    cd "$2"
     [[ -z $url ]] || git remote set-url origin "$url.git"
     mkdir -p "$target"
-    shift 2
-    [[ -n ${QUORUM_UNLOCKED-} ]] || check_records "$@"
-    ((${#packed[@]} == 0)) || deploy/pack.sh "$target" "${packed[@]}"
+    shift 3
+    if [[ -z ${QUORUM_UNLOCKED-} ]]; then
+        step "$name: checking the lock files"
+        check_records "$@"
+    fi
+    if ((${#packed[@]} > 0)); then
+        step "$name: making the NuGet packages"
+        deploy/pack.sh "$target" "${packed[@]}"
+    fi
     for platform in "${platforms[@]}"; do
         folder=$programs/$platform
         for project; do
@@ -137,8 +148,14 @@ build() { # SOURCE TARGET PROJECT..
                 mkdir -p "$folder"
                 unzip -p "$target/$project.$platform.$version.nupkg" "tools/*/quorum" >"$folder/quorum"
                 ;;
-            *.Gateway) deploy/build-gateway.sh "$folder" "$platform" ;;
-            *.Native) deploy/libquorum.sh "$folder" "$platform" ;;
+            *.Gateway)
+                step "$name: compiling the gateway for $platform"
+                deploy/build-gateway.sh "$folder" "$platform"
+                ;;
+            *.Native)
+                step "$name: compiling libquorum.so.5 for $platform"
+                deploy/libquorum.sh "$folder" "$platform"
+                ;;
             esac
         done
         [[ -d $folder ]] || continue
@@ -150,13 +167,16 @@ build() { # SOURCE TARGET PROJECT..
             install "$file" "$target/${file##*/}-$version-$platform"
             [[ $file == *.dbg ]] || deploy/notices.sh "$file" >"$target/${file##*/}-$version-$platform.licences.txt"
         done
+        step "$name: making the .deb and .rpm packages for $platform"
         QUORUM_PROGRAMS=$programs deploy/packages.sh "$target" "$platform"
     done
 }
-build "$work/source" "$work/files" "$@"
-(build "$work/another/folder" "$work/again" "$@") >/dev/null
+build "build 1 of 2" "$work/source" "$work/files" "$@"
+(build "build 2 of 2" "$work/another/folder" "$work/again" "$@") >/dev/null
+step "comparing the two builds"
 diff -r "$work/files" "$work/again" || fail "two builds of the same commit differ"
 if [[ " $* " == *" Quorum.Managed.Native "* ]]; then
+    step "testing libquorum.so.5"
     command=$work/files/quorum-$version-${platforms[0]}
     [[ -e $command ]] || command=''
     deploy/check-libquorum.sh "$work/files/libquorum.so.5-$version-${platforms[0]}" "$command" ||
@@ -168,12 +188,14 @@ fi
 
 cd "$work/source"
 for project; do
+    step "writing the bill of materials of $project"
     [[ $project == *.Cli || $project == *.Gateway ]] && kind=Application || kind=Library
     dotnet tool run dotnet-CycloneDX "src/$project/$project.csproj" -o "$work/files" \
         -fn "$project.$version.cdx.json" -F Json \
         --set-name "$project" --set-version "$version" --set-type "$kind" >"$work/sbom.log" 2>&1 ||
         { cat "$work/sbom.log" >&2; fail "no bill of materials of $project"; }
 done
+step "checking the packages, and putting the files into $target"
 for project in "${packed[@]}"; do
     unzip -p "$work/files/$project.$version.nupkg" "$project.nuspec" | grep -qF "commit=\"$commit\"" ||
         fail "$project.$version.nupkg does not name the commit $commit"

@@ -259,6 +259,19 @@ public sealed class ReleaseTests
             await RunAsync("env", "-C", kept, "sha256sum", "--check", "SHA256SUMS"), Does.Contain(".nupkg: OK"));
     }
 
+    // The stand-in packs nothing in the first build, and fails in the second, whose other output is discarded.
+    [Test]
+    public async Task Each_step_is_printed_before_it_runs()
+    {
+        string path = await StandInAsync("dotnet", "echo 10.0.99; case $1$PWD in pack*/another/folder) exit 1; esac");
+        CommandResult result = await TryAsync(
+            "env", path, Path.Combine(_source, "deploy/release.sh"), Version, Path.Combine(_folder, "refused"), Id);
+        Assert.That(
+            result.Error,
+            Does.Match("(?s)restoring the tools.*build 1 of 2: making the NuGet.*build 2 of 2: making the NuGet")
+                .And.Not.Contain("comparing"));
+    }
+
     [Test]
     public async Task Tool_that_cannot_be_restored_stops_a_release_before_anything_is_built()
     {
