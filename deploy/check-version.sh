@@ -11,7 +11,8 @@ version=${1:-$(sed -n 's|.*>\([^<]*\)</QuorumVersion>.*|\1|p' Directory.Build.pr
 sources=$(git rev-parse HEAD:src)
 while read -r released tree; do
     [[ $released != "$version" || $tree == "$sources" ]] || {
-        echo "version: $version was released with other sources: raise QuorumVersion in Directory.Build.props" >&2
+        echo "version: $version was released with other sources:" \
+            "begin the next version with deploy/begin-version.sh" >&2
         exit 1
     }
 done <deploy/released.txt
