@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-FORMER = '8ea7e17b'  # 0.9.1, the previous release
+FORMER = 'f78db276'  # 0.9.2, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
