@@ -1,7 +1,5 @@
 using System.Text.RegularExpressions;
 using Pages;
-using Quorum.Managed.Ipc;
-using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
@@ -17,7 +15,8 @@ public sealed partial class SnippetTests
     private static IEnumerable<string> Pages =>
     [
         "README.md",
-        .. Readmes,
+        // PastedProgramTests compiles and runs the blocks of these two pages themselves.
+        .. Readmes.Except(["src/Quorum.Managed.Ipc/README.md", "src/Quorum.Managed.Protocol/README.md"]),
         .. Files("docs", "*.md"),
     ];
 
@@ -61,10 +60,9 @@ public sealed partial class SnippetTests
     }
 
     [Test]
-    public async Task Snippets_of_the_monitor_and_of_the_transport_work_against_the_simulator()
+    public async Task Snippet_of_the_monitor_works_against_the_simulator()
     {
         await using SimulatorGroup nodes = SimulatorGroup.Start(3);
-        Assert.That(TransportPages.AskByTheTransport(nodes[1].Address));
         await using QuorumMonitor monitor = new(new QuorumMonitorOptions
         {
             Connection = new QuorumConnectionOptions { Endpoint = QuorumEndpoint.Parse(nodes[1].Endpoint) },
@@ -84,19 +82,6 @@ public sealed partial class SnippetTests
         using CancellationTokenSource end = new(Wait.Bound);
         CpgConnectionOptions options = new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) };
         Assert.That(await GroupPages.GreetAsync(options, end.Token), Is.Not.Empty);
-    }
-
-    [Test]
-    public void Snippet_of_the_codec_writes_a_request() =>
-        Assert.That(TrackStartRequest.Read(ProtocolPages.WriteARequest()).Flags, Is.EqualTo(TrackFlags.Changes));
-
-    [Test]
-    public void Snippets_of_the_codec_read_the_ring_and_the_members_that_they_have_written()
-    {
-        string read = ProtocolPages.ReadARing(ProtocolPages.WriteARing());
-        Assert.That(read, Is.EqualTo("ring 1.d, members 1 2 3"));
-        string page = File.ReadAllText(Path.Combine(Repository.Root, "src/Quorum.Managed.Protocol/README.md"));
-        Assert.That(page, Does.Contain($"`{read}`"));
     }
 
     private static IEnumerable<string> LinksOf(string page) =>
