@@ -6,7 +6,7 @@
     href: connection.md
   - name: A .NET service
     href: getting-started.md
-  - name: Install the programs
+  - name: Install
     href: install.md
   - name: Guarantees
     href: guarantees.md
