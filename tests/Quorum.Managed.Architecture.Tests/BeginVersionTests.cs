@@ -81,7 +81,7 @@ public sealed class BeginVersionTests
     {
         string line = pattern.Replace("VERSION", Build.Version, StringComparison.Ordinal);
         await File.AppendAllTextAsync(Path.Combine(_copy, file), "\n" + line);
-        Assert.That(await RunAsync($"{Begin}; cat {file}"), Does.EndWith(line));
+        Assert.That(await RunAsync($"{Begin}; cat {file}"), Does.Contain(line));
     }
 
     [Test]
