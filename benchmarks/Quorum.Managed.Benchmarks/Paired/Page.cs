@@ -11,7 +11,7 @@ internal sealed class Page(PairedContext context)
     private const string Appendix = "benchmarks/README.md";
 
     // What a user of the client cares about. The report begins with these rows too.
-    public static IReadOnlyList<(string Label, string Title)> First => [.. Loop, .. Client];
+    public static IReadOnlyList<(string Label, string Title)> First => [.. Loop, .. Client, .. Threads];
 
     private static (string Label, string Title)[] Loop =>
     [
@@ -25,13 +25,19 @@ internal sealed class Page(PairedContext context)
     private static (string Label, string Title)[] Client =>
     [
         ("`GetQuorate` after a pause of 5 ms", "cold call, shared memory, p50"),
-        ("calls a second, 8 threads on one connection (libquorum uses eight connections)",
-            "throughput, 8 threads, one connection (native: a handle each)"),
         ("allocated by a call", "allocated per GetQuorate"),
         ("connect", "connect and initialize, shared memory, p50"),
         ("/dev/shm for a connection", "/dev/shm per connection"),
         ("from a change to its callback", "event latency, paced, p50"),
         ("waiting events read a second", "event drain, all in the ring"),
+    ];
+
+    private static (string Label, string Title)[] Threads =>
+    [
+        ("8 threads: calls a second", "throughput, 8 threads, one connection (native: a handle each)"),
+        ("8 threads: slowest call", "slowest call, 8 threads, one connection (native: a handle each)"),
+        ("64 threads: calls a second", "throughput, 64 threads, one connection (native: a handle each)"),
+        ("64 threads: slowest call", "slowest call, 64 threads, one connection (native: a handle each)"),
     ];
 
     private static (string Label, string Title)[] More =>
@@ -76,6 +82,7 @@ internal sealed class Page(PairedContext context)
     private (string File, string Name, (string Label, string Title)[] Rows)[] Tables =>
     [
         (Location, "loop", Loop),
+        (Location, "callers", [.. Threads, .. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),
         (Appendix, "libquorum", Libquorum),

@@ -26,7 +26,11 @@ internal static class ThreadsMeasure
                 Series one = context.Add(
                     $"throughput, {text}, one connection (native: a handle each)",
                     "calls/s",
-                    hasGoal ? Goal.RatioAtLeast(1) : Goal.None);
+                    hasGoal ? Goal.RatioAtLeast(1.3) : Goal.None);
+                Series slowest = context.Add(
+                    $"slowest call, {text}, one connection (native: a handle each)",
+                    "ms",
+                    Goal.ManagedAtMost(250, "<= 250 ms"));
                 Series each = context.Add(
                     $"throughput, {text}, a connection each (native: a handle each)", "calls/s", Goal.None);
                 Series sleeps = context.Add(
@@ -40,16 +44,16 @@ internal static class ThreadsMeasure
                 WarmUp.Repeat(plan.WarmUpTime, () => Run(_ => connections[0].GetQuorate));
                 for (int pair = 0; pair < plan.Pairs; pair++)
                 {
-                    (double native, double nativeSleeps) = Run(i => handles[i].GetQuorate);
-                    (double shared, double sharedSleeps) = Run(_ => connections[0].GetQuorate);
-                    one.Add(native, shared);
-                    sleeps.Add(nativeSleeps, sharedSleeps);
-                    each.Add(native, Run(i => connections[i].GetQuorate).CallsPerSecond);
-                    switches?.Add(native, Switches(threads, plan.ThreadTime, node.Pid));
+                    Figures native = Run(i => handles[i].GetQuorate);
+                    Figures shared = Run(_ => connections[0].GetQuorate);
+                    one.Add(native.CallsPerSecond, shared.CallsPerSecond);
+                    slowest.Add(native.Slowest.TotalMilliseconds, shared.Slowest.TotalMilliseconds);
+                    sleeps.Add(native.SleepsPerCall, shared.SleepsPerCall);
+                    each.Add(native.CallsPerSecond, Run(i => connections[i].GetQuorate).CallsPerSecond);
+                    switches?.Add(native.CallsPerSecond, Switches(threads, plan.ThreadTime, node.Pid));
                 }
 
-                (double CallsPerSecond, double SleepsPerCall) Run(Func<int, Func<bool>> call) =>
-                    Throughput(threads, plan.ThreadTime, call, node.Pid);
+                Figures Run(Func<int, Func<bool>> call) => Throughput(threads, plan.ThreadTime, call, node.Pid);
             }
         }
         finally
@@ -87,23 +91,27 @@ internal static class ThreadsMeasure
         }
     }
 
-    private static (double CallsPerSecond, double SleepsPerCall) Throughput(
-        int threads, TimeSpan time, Func<int, Func<bool>> call, int daemonPid)
+    private static Figures Throughput(int threads, TimeSpan time, Func<int, Func<bool>> call, int daemonPid)
     {
         bool stop = false;
         long calls = 0;
+        long[] slowest = new long[threads];
         using Barrier start = new(threads + 1);
         Thread[] all = [.. Enumerable.Range(0, threads).Select(i => new Thread(() =>
         {
             Func<bool> ask = call(i);
             long count = 0;
+            long longest = 0;
             start.SignalAndWait();
             while (!Volatile.Read(ref stop))
             {
+                long asked = Stopwatch.GetTimestamp();
                 _ = ask();
+                longest = Math.Max(longest, Stopwatch.GetTimestamp() - asked);
                 count++;
             }
 
+            slowest[i] = longest;
             Interlocked.Add(ref calls, count);
         }))];
         Array.ForEach(all, thread => thread.Start());
@@ -114,6 +122,11 @@ internal static class ThreadsMeasure
         Volatile.Write(ref stop, true);
         Array.ForEach(all, thread => thread.Join());
         double seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
-        return (calls / seconds, (double)(ProcessFigures.Sleeps(daemonPid) - sleeps) / Math.Max(calls, 1));
+        return new(
+            calls / seconds,
+            Stopwatch.GetElapsedTime(0, slowest.Max()),
+            (double)(ProcessFigures.Sleeps(daemonPid) - sleeps) / Math.Max(calls, 1));
     }
+
+    private sealed record Figures(double CallsPerSecond, TimeSpan Slowest, double SleepsPerCall);
 }

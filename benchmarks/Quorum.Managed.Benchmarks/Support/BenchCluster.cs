@@ -24,13 +24,17 @@ internal static class BenchCluster
     public static ClusterIpc[] Transports =>
         NoSocket.Value is null ? [ClusterIpc.SharedMemory, ClusterIpc.Socket] : [ClusterIpc.SharedMemory];
 
-    public static async Task<CorosyncNode> GetAsync(ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false)
+    public static async Task<CorosyncNode> GetAsync(ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false) =>
+        (await GetClusterAsync(ipc, device)).Node(1);
+
+    public static async Task<CorosyncCluster> GetClusterAsync(
+        ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false)
     {
         if (Running.TryGetValue((ipc, device), out CorosyncCluster? cluster))
         {
             if (IsShared)
             {
-                return cluster.Node(1);
+                return cluster;
             }
 
             // Run only one daemon at a time, because a second one would use processor time.
@@ -45,7 +49,7 @@ internal static class BenchCluster
         cluster = await CorosyncCluster.StartAsync(
             new() { Ipc = ipc, QuorumDevice = device, Token = Token, Realtime = false });
         Running.Add((ipc, device), cluster);
-        return cluster.Node(1);
+        return cluster;
     }
 
     public static CorosyncNode Get(ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false) =>
