@@ -16,6 +16,8 @@ internal sealed class PlayedTransport : IpcTransport
     // All requests so far, in the order in which they were sent.
     public List<byte> Sent { get; } = [];
 
+    public int Answered { get; private set; }
+
     public override SafeHandle PollHandle => throw new NotSupportedException();
 
     // The daemon: answers in order, at once or after some milliseconds, while there are callers.
@@ -29,6 +31,7 @@ internal sealed class PlayedTransport : IpcTransport
             PauseSometimes();
             Schedule.Point();
             _responses.Enqueue(request);
+            Answered++;
             _isAnswering = false;
         }
     }

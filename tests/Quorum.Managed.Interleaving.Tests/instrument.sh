@@ -8,7 +8,7 @@ set -euo pipefail
 target=$1
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs
-    Scenarios/RequestScenarios.cs)
+    "$src"/Quorum.Managed.Ipc/Requests/{RequestQueue,Turn,Uninterrupted}.cs Scenarios/{Crowd,Request}Scenarios.cs)
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
     "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
@@ -42,20 +42,44 @@ copy Requests Real
 # The turn is taken without looking whether another one has it.
 copy Requests BlindEnter RequestChannel 'if \(_turn.TryEnter\(\)\)' 'if (_turn.TryEnter() || _outstanding)'
 # Who leaves does not look for what has arrived since.
-copy Requests EarlyLook RequestChannel '!isOpen \&\& _arrived.IsEmpty' '!isOpen'
+copy Requests EarlyLook RequestChannel '(_turn.Exit\(\);)(\s+)(CallNext\(waits\);)' '\3\2\1'
 # A request that was given up is forgotten: its response is taken for the next one's.
 copy Requests Forgotten RequestChannel '_outstanding = length < 0' '_outstanding = false'
 # A caller that blocks does nothing for awaited requests.
 copy Requests Selfish RequestChannel 'first.Number <= last' 'first.Number < 0'
 # Nobody goes on with a request that is in flight.
-copy Requests Nobody RequestChannel 'ThreadPool.UnsafeQueueUserWorkItem\(this, preferLocal: false\);' ';'
+copy Requests Nobody RequestChannel 'ThreadPool.UnsafeQueueUserWorkItem\(item, preferLocal: false\)' 'true'
 # The flag is taken back after the look at the turn.
 copy Requests LateFlag RequestChannel 'Volatile.Write\(ref _isQueued, 0\);(\s+)TryAdvanceAwaited\(WaitBudget.OfPool\);' \
     'TryAdvanceAwaited(WaitBudget.OfPool);\1Volatile.Write(ref _isQueued, 0);'
 # A caller that blocks does not look for the awaited requests that have arrived before it.
-copy Requests Overtaking RequestChannel 'AcceptArrived\(\);(\s+long last)' '\1'
+copy Requests Overtaking RequestChannel 'last = _awaited.LastNumber' 'last = 0'
 # The time of an earlier late answer is kept.
 copy Requests StaleTime RequestChannel '_takenAt = 0;(\s+return true;)' '\1'
+# A caller that gives up its wait for the turn calls nobody for the awaited requests.
+copy Requests Deserted RequestChannel 'CallNext\(waits: 0\);' ''
+# A running thread may always go first.
+copy Requests Unfair Turn 'first.Value.EndOfOvertaking.IsPast' 'first.Value.EndOfOvertaking.IsNever'
+# A waiter that has found the turn taken is not woken again.
+copy Requests Unwoken Turn 'waiter.IsWoken = false;' ''
+# A waiter that is no longer woken does not poll.
+copy Requests Unpolled Turn 'waiter.Polls \? PollingPause : ' ''
+# A waiter that gives up does not wake the next one.
+copy Requests KeptSignal Turn '(_unused\);\s+next = )ChooseWaiterToWake\(\)' '\1null'
+# An interrupt ends a hand-over.
+copy Requests Interruptible Uninterrupted 'catch \(ThreadInterruptedException' 'catch (FormatException'
+# An interrupt during a hand-over is lost.
+copy Requests Swallowed Uninterrupted 'Thread.CurrentThread.Interrupt\(\);' ''
+# A caller that blocks drops the answer of an awaited request that came later.
+copy Requests Dropped RequestChannel 'last = Math.Max[^;]*;' ''
+# A late callback cancels the next call that has got the object.
+copy Requests StaleCallback RequestQueue ' \|\| !request.Limits.CancellationToken.IsCancellationRequested' ''
+# An old deadline ends the next call that has got the object.
+copy Requests StaleDeadline RequestQueue ' \&\& request.Limits.Deadline.IsPast' ''
+# The heap is emptied, and not built again.
+copy Requests LostDeadlines RequestQueue '_deadlines.Enqueue\(waiting[^;]*;' ''
+# A call that has ended stays with its cancellation token.
+copy Requests Registered RequestQueue 'removed.Registration.Unregister\(\)' 'true'
 
 copy Core Real
 # A reader does not wait for the tokens of the period that has ended.

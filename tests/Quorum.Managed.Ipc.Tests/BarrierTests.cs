@@ -14,7 +14,6 @@ public sealed partial class BarrierTests
         "Transports/SharedMemory/RingSemaphore.cs",
         "Transports/SharedMemory/MuslSemaphore.cs",
         "Transports/SharedMemory/SharedMemoryTransport.cs",
-        "Requests/RequestChannel.cs",
     ];
 
     [Test]

@@ -16,6 +16,8 @@ internal class Batch : PendingRequest
     private int _sent;
     private Action? _throwIfForbidden;
 
+    public override bool IsSent => _sent > 0;
+
     // Returns the place to write the requests to.
     public Span<byte> Prepare(int longest) => (_buffer = Reserve(longest)).Span;
 
@@ -34,7 +36,7 @@ internal class Batch : PendingRequest
         if (_sent == 0)
         {
             channel.ThrowIfUnusable();
-            ThrowIfGivenUp();
+            ThrowIfGivenUp(channel);
             _throwIfForbidden!();
             if (!channel.TryClear())
             {
@@ -48,11 +50,11 @@ internal class Batch : PendingRequest
     }
 
     // Once a part has been sent, it is too late to cancel: the rest is sent too, unless the time limit passes.
-    public override void ThrowIfGivenUp()
+    public override void ThrowIfGivenUp(RequestChannel channel)
     {
         if (_sent == 0)
         {
-            base.ThrowIfGivenUp();
+            base.ThrowIfGivenUp(channel);
         }
         else if (Limits.Deadline.IsPast)
         {

@@ -4,21 +4,23 @@ namespace Quorum.Managed.Ipc;
 internal class Exchange : PendingRequest
 {
     private Memory<byte> _buffer;
+    private int _bufferLength;
     private int _requestLength;
     private int _answerStart;
     private int _answerLength;
     private bool _isSent;
 
+    public override bool IsSent => _isSent;
+
     // The daemon's answer.
     public ReadOnlyMemory<byte> Answer => _buffer.Slice(_answerStart, _answerLength);
 
-    // Reserves memory for both messages, and returns the part to write the request to. SetRequest then says how much
-    // was written.
+    // Returns the place to write the request to. SetRequest then says how much was written.
     public Span<byte> Prepare(int longestRequest, int longestAnswer)
     {
-        _buffer = Reserve(longestRequest + longestAnswer)[..(longestRequest + longestAnswer)];
         _answerStart = longestRequest;
-        return _buffer.Span[..longestRequest];
+        _bufferLength = longestRequest + longestAnswer;
+        return Reserve(longestRequest).Span[..longestRequest];
     }
 
     public void SetRequest(int length, in RequestLimits limits)
@@ -38,8 +40,11 @@ internal class Exchange : PendingRequest
         }
 
         channel.ThrowIfUnusable();
-        ThrowIfGivenUp();
+        ThrowIfGivenUp(channel);
         channel.ThrowIfTooLarge(_requestLength);
+
+        // The answer gets its memory only now. Otherwise each call in a backlog of cmap would hold 32 KB.
+        _buffer = Reserve(_bufferLength)[.._bufferLength];
         if (channel.TryClear() && channel.TrySend(_buffer.Span[.._requestLength]))
         {
             _isSent = true;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Microsoft.Extensions.ObjectPool;
 
@@ -10,15 +11,6 @@ internal readonly record struct RequestLimits(
     Deadline Deadline, TimeSpan Timeout, IpcAddress Daemon, CancellationToken CancellationToken = default)
 {
     public bool IsGivenUp => CancellationToken.IsCancellationRequested || Deadline.IsPast;
-
-    public void ThrowIfGivenUp()
-    {
-        CancellationToken.ThrowIfCancellationRequested();
-        if (Deadline.IsPast)
-        {
-            throw IpcErrors.RequestTimedOut(Timeout, Daemon);
-        }
-    }
 }
 
 // A request that a caller has made: an Exchange, or a Batch of requests without an answer. RequestChannel works on it
@@ -38,6 +30,19 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
 
     public RequestLimits Limits { get; set; }
 
+    // Whether the daemon may have got the request, or a part of it.
+    public abstract bool IsSent { get; }
+
+    // How many other calls were waiting when this one was made. ArrivedAt is that time, if there were any.
+    public int CallsAhead { get; private set; }
+
+    public long ArrivedAt { get; private set; }
+
+    // While the request waits behind others in a RequestQueue: its place, and the callback of its cancellation token.
+    public LinkedListNode<PendingRequest> Place => field ??= new(this);
+
+    public CancellationTokenRegistration Registration { get; set; }
+
     // The number of this request among the awaited requests of its channel, counted from 1.
     public long Number { get; set; }
 
@@ -52,12 +57,34 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
     // turn calls it. Until a part of the request is sent, each step calls ThrowIfGivenUp.
     public abstract bool TryStep(RequestChannel channel);
 
+    public void Arrive(int callsAhead)
+    {
+        CallsAhead = callsAhead;
+        ArrivedAt = callsAhead > 0 ? Stopwatch.GetTimestamp() : 0;
+    }
+
     // Throws if the caller no longer waits: it has cancelled, or its time has passed.
-    public virtual void ThrowIfGivenUp() => Limits.ThrowIfGivenUp();
+    public virtual void ThrowIfGivenUp(RequestChannel channel)
+    {
+        Limits.CancellationToken.ThrowIfCancellationRequested();
+        if (Limits.Deadline.IsPast)
+        {
+            throw channel.TimedOut(this);
+        }
+    }
 
-    public void End() => _source.SetResult(true);
-
-    public void End(Exception e) => _source.SetException(e);
+    // Completes the task of a caller that awaits. From then on, this object can belong to another call.
+    public void End(Exception? failure)
+    {
+        if (failure is null)
+        {
+            _source.SetResult(true);
+        }
+        else
+        {
+            _source.SetException(failure);
+        }
+    }
 
     // For an awaiting caller: throws the exception with which the request failed, if it did.
     public virtual void GetResult(short token) => _ = _source.GetResult(token);
@@ -95,16 +122,23 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
         return true;
     }
 
-    // Reserves the buffer for the messages of one use. Call it only once for each use, or the first borrowed buffer is
-    // lost.
+    // Returns a buffer of at least this length for the messages of one use. It begins with the bytes of the buffer that
+    // was returned before, which must not be used any more.
     protected Memory<byte> Reserve(int length)
     {
-        if (length <= OwnBufferSize)
+        byte[] present = _borrowedBuffer ?? _ownBuffer;
+        if (length <= present.Length)
         {
-            return _ownBuffer;
+            return present;
         }
 
         _borrowedBuffer = ArrayPool<byte>.Shared.Rent(length);
+        present.AsSpan().CopyTo(_borrowedBuffer);
+        if (present != _ownBuffer)
+        {
+            ArrayPool<byte>.Shared.Return(present);
+        }
+
         return _borrowedBuffer;
     }
 

@@ -21,12 +21,24 @@ internal static class IpcErrors
         stage, first.Errno, "The connection was closed earlier: " + first.Message, null, first);
 
     // time is the whole time limit that the caller gave, not the part that was left for this request.
-    public static IpcException RequestTimedOut(TimeSpan time, IpcAddress daemon) => new(
+    public static IpcException RequestTimedOut(TimeSpan time, IpcAddress daemon, bool isSent, int callsAhead) => new(
         IpcStage.Request,
         Errno.ETIMEDOUT,
-        FormattableString.Invariant(
-            $"The daemon at {daemon} did not answer within {time.TotalSeconds:0.#######} s."),
+        FormattableString.Invariant($"The daemon at {daemon} did not answer within {time.TotalSeconds:0.#######} s.")
+        + (isSent ? "" : $" The request was not sent; {Waiting(callsAhead)}."),
         "It may be stopped, overloaded, or changing membership.");
+
+    // The daemon works, and the request has spent its time behind other calls.
+    public static IpcException QueueTimedOut(
+        TimeSpan time, IpcAddress daemon, bool isSent, int callsAhead, TimeSpan silence) => new(
+        IpcStage.Request,
+        Errno.ETIMEDOUT,
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"A call timed out after {time.TotalSeconds:0.#######} s, while the daemon at {daemon} was answering other "
+            + $"calls. The request was {(isSent ? "sent late" : "not sent")}; {Waiting(callsAhead)}. The daemon's last "
+            + $"answer was read {silence.TotalMilliseconds:0} ms ago."),
+        "Make fewer calls at once, or allow them more time.");
 
     // The time limit passed when only a part of a batch had been sent. The error must not mean "try again", because the
     // caller would then send the first part twice.
@@ -66,4 +78,8 @@ internal static class IpcErrors
         errno,
         FormattableString.Invariant($"The descriptor to poll could not be made (errno {errno})."),
         errno == Errno.EMFILE ? RaiseFileLimit : null);
+
+    private static string Waiting(int calls) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{calls} other {(calls == 1 ? "call was" : "calls were")} waiting on this connection before it");
 }

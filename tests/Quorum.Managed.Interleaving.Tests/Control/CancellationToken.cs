@@ -14,6 +14,20 @@ internal readonly struct CancellationToken(CancellationTokenSource? source)
         }
     }
 
+    // For the constructor of OperationCanceledException.
+    public static implicit operator System.Threading.CancellationToken(CancellationToken _) => default;
+
+    public CancellationTokenRegistration UnsafeRegister(Action<object?> callback, object? state)
+    {
+        if (IsCancellationRequested)
+        {
+            callback(state);
+            return default;
+        }
+
+        return new(source?.Callbacks.AddLast(() => callback(state)));
+    }
+
     public void ThrowIfCancellationRequested()
     {
         if (IsCancellationRequested)
@@ -23,10 +37,22 @@ internal readonly struct CancellationToken(CancellationTokenSource? source)
     }
 }
 
-// The runtime's, without callbacks.
+// The runtime's. It does not wait for a callback that has begun.
+internal readonly struct CancellationTokenRegistration(LinkedListNode<Action>? callback)
+{
+    public bool Unregister()
+    {
+        Schedule.Point();
+        return callback?.List?.Remove(callback.Value) == true;
+    }
+}
+
+// The runtime's. Its thread can be held up at the beginning of a callback.
 internal sealed class CancellationTokenSource
 {
     public bool IsCancelled { get; private set; }
+
+    public LinkedList<Action> Callbacks { get; } = [];
 
     public CancellationToken Token => new(this);
 
@@ -34,5 +60,11 @@ internal sealed class CancellationTokenSource
     {
         Schedule.Point();
         IsCancelled = true;
+        while (Callbacks.Last is { } last)
+        {
+            Callbacks.RemoveLast();
+            Thread.Sleep(Schedule.Next(3));
+            last.Value();
+        }
     }
 }

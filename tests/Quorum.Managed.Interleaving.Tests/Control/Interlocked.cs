@@ -20,7 +20,11 @@ internal static class Interlocked
         return seen;
     }
 
-    public static void MemoryBarrier() => Schedule.Point();
+    public static int Decrement(ref int location)
+    {
+        Schedule.Point();
+        return --location;
+    }
 
     public static int Increment(ref int location)
     {

@@ -37,8 +37,12 @@ internal sealed class Schedule
     // Whether all threads of the pool are taken.
     public bool IsPoolBusy { get; set; }
 
-    // A wait for a lock that would time out is ended by Thread.Interrupt instead.
+    // A wait for a signal that would time out is ended by Thread.Interrupt instead.
     public bool InterruptsWaiters { get; set; }
+
+    public int ClockReadings { get; set; }
+
+    public int Cost => _steps + ClockReadings;
 
     // Nanoseconds. A step takes up to 20 microseconds.
     public static long Now => _strand!.Schedule._now;

@@ -5,8 +5,9 @@ internal struct SpinWait
 {
     private int _count;
 
-    public void SpinOnce()
+    public void SpinOnce(int sleep1Threshold = 0)
     {
+        _ = sleep1Threshold;
         _count++;
         Schedule.Point();
     }

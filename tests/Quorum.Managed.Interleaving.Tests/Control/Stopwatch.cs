@@ -5,7 +5,11 @@ internal static class Stopwatch
 {
     public const long Frequency = 1_000_000_000;
 
-    public static long GetTimestamp() => Schedule.Now;
+    public static long GetTimestamp()
+    {
+        Schedule.Current.ClockReadings++;
+        return Schedule.Now;
+    }
 
     public static TimeSpan GetElapsedTime(long from) => GetElapsedTime(from, Schedule.Now);
 

@@ -11,6 +11,8 @@ internal sealed class Thread(Action<object?> body)
     {
     }
 
+    public static Interrupts CurrentThread => Interrupts.OfThisStrand;
+
     public bool IsBackground { get; set; }
 
     public string? Name { get; set; }

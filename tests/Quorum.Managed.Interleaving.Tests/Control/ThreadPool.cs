@@ -6,10 +6,11 @@ internal static class ThreadPool
     // Other parts of a program can queue work at any time.
     public static long PendingWorkItemCount => Schedule.Next(2);
 
-    public static void UnsafeQueueUserWorkItem(IThreadPoolWorkItem item, bool preferLocal)
+    public static bool UnsafeQueueUserWorkItem(IThreadPoolWorkItem item, bool preferLocal)
     {
         _ = preferLocal;
         Schedule.Start(() => Run(item.Execute));
+        return true;
     }
 
     public static void Run(Action action)

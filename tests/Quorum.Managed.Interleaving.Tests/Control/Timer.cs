@@ -12,10 +12,11 @@ internal sealed class Timer
         _ring = () => ThreadPool.Run(() => callback(state));
     }
 
-    public void Change(int due, int period)
+    public bool Change(int due, int period)
     {
         _ = period;
         Change(TimeSpan.FromMilliseconds(due), Timeout.InfiniteTimeSpan);
+        return true;
     }
 
     public void Change(TimeSpan due, TimeSpan period)

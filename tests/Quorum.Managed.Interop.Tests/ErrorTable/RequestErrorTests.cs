@@ -19,6 +19,30 @@ public sealed class RequestErrorTests : ErrorTableFixture
         Wait.Until(() => Answers(connection), "an answer of the daemon that runs again", Patience);
     }
 
+    // The pool is blocked until the call's time is over. Then the client first reads the answer to the call before it.
+    [Row("A call timed out after … s, while the daemon at … was answering other calls.")]
+    public async Task Call_waited_behind_others()
+    {
+        using RawDaemon daemon = new();
+        TimeSpan limit = TimeSpan.FromSeconds(2);
+        Task<RawPeer> accepting = OwnThread.Run(() => daemon.Accept().AcceptSocket().AnswerType());
+        using QuorumConnection connection = await QuorumConnection.ConnectAsync(
+            Usual with { Endpoint = QuorumEndpoint.Abstract(daemon.Name), RequestTimeout = limit });
+        using RawPeer peer = await Wait.ForAsync(accepting);
+        Task calls;
+        using (new BlockedPool())
+        {
+            calls = Task.WhenAll(
+                connection.Ipc.RequestAsync(RawPeer.Request(0), new byte[64], Wait.Bound).AsTask(),
+                connection.GetQuorateAsync().AsTask());
+            Quiet.For(limit);
+            _ = peer.ReadRequest();
+            peer.Respond(RawPeer.QuorateResponse(true));
+        }
+
+        Expect(() => Wait.ForAsync(calls).GetAwaiter().GetResult(), "not sent; 1 other call", "fewer calls");
+    }
+
     [Row("The daemon closed the connection, or died.")]
     public async Task Daemon_died_request()
     {

@@ -74,6 +74,8 @@ internal sealed class Timer(Action ring, Runner runner) : ITimer
 
 internal sealed class Thread(ThreadStart run)
 {
+    public static System.Threading.Thread CurrentThread => System.Threading.Thread.CurrentThread;
+
     public bool IsBackground { get; init; }
 
     public string? Name { get; init; }
@@ -102,7 +104,7 @@ internal sealed class Thread(ThreadStart run)
 
 internal readonly struct SpinWait
 {
-    public void SpinOnce() => Scheduler.Current!.RunNewThread();
+    public void SpinOnce(int sleep1Threshold = 0) => Scheduler.Current!.RunNewThread();
 }
 
 internal sealed class Random
