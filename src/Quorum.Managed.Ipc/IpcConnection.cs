@@ -112,10 +112,9 @@ public sealed class IpcConnection : IDisposable
     /// <exception cref="IpcException">
     /// No daemon, refused, timed out, or its shared memory could not be mapped.
     /// </exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">The options are null, or an option is out of its range.</exception>
     public static IpcConnection Connect(IpcConnectionOptions options) =>
-        new IpcConnector(options, Deadline.After(options.ConnectTimeout))
-            .ConnectAsync(blocking: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        ConnectorFor(options).ConnectAsync(blocking: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
     /// <summary>Connects.</summary>
     /// <param name="options">How to connect.</param>
@@ -124,12 +123,11 @@ public sealed class IpcConnection : IDisposable
     /// <exception cref="IpcException">
     /// No daemon, refused, timed out, or its shared memory could not be mapped.
     /// </exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">The options are null, or an option is out of its range.</exception>
     /// <exception cref="OperationCanceledException">The attempt was cancelled.</exception>
     public static ValueTask<IpcConnection> ConnectAsync(
         IpcConnectionOptions options, CancellationToken cancellationToken = default) =>
-        new IpcConnector(options, Deadline.After(options.ConnectTimeout))
-            .ConnectAsync(blocking: false, cancellationToken);
+        ConnectorFor(options).ConnectAsync(blocking: false, cancellationToken);
 
     /// <summary>Sends a request and waits on this thread for the response.</summary>
     /// <param name="request">The whole message.</param>
@@ -273,6 +271,14 @@ public sealed class IpcConnection : IDisposable
     /// number of times. It never waits for the daemon.
     /// </summary>
     public void Dispose() => _lifetime.Dispose();
+
+    internal void SetOwner(Type owner) => _lifetime.Owner = owner;
+
+    private static IpcConnector ConnectorFor(IpcConnectionOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return new(options, Deadline.After(options.ConnectTimeout));
+    }
 
     private bool WaitForEvent(TimeSpan timeout, SafeHandle? other)
     {

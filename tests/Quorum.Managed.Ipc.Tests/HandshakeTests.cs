@@ -21,6 +21,11 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
+    public void Connect_without_options_names_the_argument([Values] bool async) => Assert.That(
+        async () => async ? await IpcConnection.ConnectAsync(null!) : IpcConnection.Connect(null!),
+        Throws.ArgumentNullException.With.Property("ParamName").EqualTo("options"));
+
+    [Test]
     public void Connect_sends_the_24_bytes_of_the_specification()
     {
         (IpcConnection connection, RawPeer peer) = Connect(Options with { MaxMessageSize = 12328 });

@@ -10,6 +10,9 @@ internal sealed class ConnectionLifetime(IpcTransport transport) : IDisposable
     private volatile bool _disposed;
     private volatile bool _drained;
 
+    // The type that the user has disposed, which ObjectDisposedException names.
+    public Type Owner { get; set; } = typeof(IpcConnection);
+
     public void ThrowIfUnusable(IpcStage stage)
     {
         ThrowIfDisposed();
@@ -38,12 +41,14 @@ internal sealed class ConnectionLifetime(IpcTransport transport) : IDisposable
         return Abort(IpcStage.Event, cause);
     }
 
-    public void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(_disposed, typeof(IpcConnection));
+    public void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(_disposed, Owner);
 
-    // Whether an exception from the transport ends the connection. If the transport is disposed although Dispose was
-    // not called, another call has aborted the connection and has already stored its reason.
+    // Whether an exception from the transport ends the connection. If a handle of the transport is disposed, Abort
+    // names the owner in its place, or throws the reason for which another call has aborted the connection.
     public bool IsFatal(Exception e) =>
-        e is RingCorruptException or IpcClosedException || (e is ObjectDisposedException && !_disposed);
+        e is RingCorruptException or IpcClosedException
+        || (e is ObjectDisposedException disposed
+            && !string.Equals(disposed.ObjectName, Owner.FullName, StringComparison.Ordinal));
 
     // Closes the connection for the given cause, and returns the exception to throw. If Dispose closes the socket
     // during a call, this can look to the call as if the daemon had ended. So check for Dispose first.

@@ -42,6 +42,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     private protected CorosyncConnection(IpcConnection ipc, CorosyncConnectionOptions options, int largestEvent)
     {
         Ipc = ipc;
+        ipc.SetOwner(GetType());
         RequestTimeout = options.RequestTimeout;
         _largestEvent = largestEvent;
     }

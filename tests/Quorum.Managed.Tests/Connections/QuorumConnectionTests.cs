@@ -152,7 +152,9 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         _connection.Dispose();
         Assert.Multiple(() =>
         {
-            Assert.ThrowsAsync<ObjectDisposedException>(() => GetQuorateAsync(_connection, async));
+            Assert.That(
+                Assert.ThrowsAsync<ObjectDisposedException>(() => GetQuorateAsync(_connection, async))!.ObjectName,
+                Is.EqualTo("Quorum.Managed.QuorumConnection"));
             Assert.ThrowsAsync<ObjectDisposedException>(() => TrackStart(TrackFlags.Current));
             Assert.ThrowsAsync<ObjectDisposedException>(TrackStop);
             Assert.ThrowsAsync<ObjectDisposedException>(
@@ -167,7 +169,8 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         Task<bool> asking = GetQuorateAsync(_connection, async);
         _ = _peer.ReadRequest();
         Assert.That(_connection.DisposeAsync().AsTask().IsCompletedSuccessfully);
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking));
+        ObjectDisposedException e = Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking))!;
+        Assert.That(e.ObjectName, Is.EqualTo("Quorum.Managed.QuorumConnection"));
     }
 
     [Test]

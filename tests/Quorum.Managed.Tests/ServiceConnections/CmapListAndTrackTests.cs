@@ -102,7 +102,9 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
             }
 
             Assert.That(() => connection.TrackAdd("p", CmapChanges.None), Throws.InstanceOf<ArgumentException>());
-            Assert.That(() => connection.TrackDelete(1), Throws.ArgumentException);
+            Assert.That(
+                () => connection.TrackDelete(1),
+                Throws.ArgumentException.With.Property("ParamName").EqualTo("tracker"));
             return Task.CompletedTask;
         });
     }
