@@ -40,19 +40,26 @@ internal static class BacklogMeasure
             slowestOfBurst.Add(double.NaN, calls.Max(static call => call.Time.TotalMilliseconds));
 
             await cluster.PauseAsync(1);
-            Task<Call[]> steady = OwnThread.Run(() => CallSteadily(connection, 2.5 * plan.Pause)).Unwrap();
-            await Task.Delay(plan.Pause);
-            long resumed = Stopwatch.GetTimestamp();
-            await cluster.ContinueAsync(1);
-            calls = await steady;
+            Task<long> resuming = ResumeAsync(cluster, plan.Pause);
+            calls = await CallSteadilyAsync(connection, 2.5 * plan.Pause);
+            long resumed = await resuming;
             long recovered = calls.Max(call => call.Time > Normal ? call.End : resumed);
             slowestOfPause.Add(double.NaN, calls.Max(static call => call.Time.TotalMilliseconds));
             recovery.Add(double.NaN, Stopwatch.GetElapsedTime(resumed, recovered).TotalMilliseconds);
         }
     }
 
+    // Returns the time at which the pause ended.
+    private static async Task<long> ResumeAsync(CorosyncCluster cluster, TimeSpan pause)
+    {
+        await Task.Delay(pause);
+        long resumed = Stopwatch.GetTimestamp();
+        await cluster.ContinueAsync(1);
+        return resumed;
+    }
+
     // As a server's requests, the calls arrive whether or not the earlier ones have ended.
-    private static Task<Call[]> CallSteadily(QuorumConnection connection, TimeSpan time)
+    private static async Task<Call[]> CallSteadilyAsync(QuorumConnection connection, TimeSpan time)
     {
         List<Task<Call>> calls = [];
         long begin = Stopwatch.GetTimestamp();
@@ -60,13 +67,13 @@ internal static class BacklogMeasure
         {
             if (calls.Count > Stopwatch.GetElapsedTime(begin).TotalSeconds * CallsPerSecond)
             {
-                Thread.Sleep(1);
+                await Task.Delay(1);
             }
 
             calls.Add(CallAsync(connection));
         }
 
-        return Task.WhenAll(calls);
+        return await Task.WhenAll(calls);
     }
 
     // The time includes the wait for a thread of the pool.

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Quorum.Managed.Ipc;
 
 // A point in monotonic time. The default value has already passed.
-internal readonly struct Deadline : IComparable<Deadline>
+internal readonly struct Deadline
 {
     // An endless wait consists of many waits of this length, because the kernel's calls do not accept a longer time.
     private static readonly TimeSpan LongestPoll = TimeSpan.FromMinutes(30);
@@ -44,10 +44,10 @@ internal readonly struct Deadline : IComparable<Deadline>
     }
 
     // How long to block in one call, rounded up to whole milliseconds. The runtime rounds down, so during the last
-    // millisecond it would spin instead of sleep, on a processor that the daemon may need.
+    // millisecond a thread would spin instead of sleep, on a processor that the daemon may need.
     public TimeSpan PollSlice => TimeSpan.FromMilliseconds(Math.Ceiling(Slice(LongestPoll).TotalMilliseconds));
 
-    public int CompareTo(Deadline other) => _timestamp.CompareTo(other._timestamp);
+    public static int Compare(Deadline one, Deadline other) => one._timestamp.CompareTo(other._timestamp);
 
     // How long one of several waits may last: the slice, or the remaining time if that is shorter.
     public TimeSpan Slice(TimeSpan slice)

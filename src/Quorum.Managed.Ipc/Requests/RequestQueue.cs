@@ -97,7 +97,8 @@ internal sealed class RequestQueue
 
     private void AddBehind(PendingRequest request)
     {
-        (_deadlines ??= new()).Enqueue(request, request.Limits.Deadline);
+        _deadlines ??= new(Comparer<Deadline>.Create(Deadline.Compare));
+        _deadlines.Enqueue(request, request.Limits.Deadline);
         _behind.AddLast(request.Place);
 
         // This comes last, because a token that is already cancelled calls back at once.
