@@ -13,48 +13,54 @@ internal static class ThreadsMeasure
 
     public static async Task RunAsync(PairedContext context)
     {
+        foreach (int threads in context.Plan.Threads)
+        {
+            await RunAsync(context, threads);
+        }
+    }
+
+    // Each number of threads gets a new daemon, and only the connections that it uses.
+    private static async Task RunAsync(PairedContext context, int threads)
+    {
         Plan plan = context.Plan;
         CorosyncNode node = await BenchCluster.GetAsync();
-        NativeConnection[] handles = Connect(node, plan.Threads.Max(), NativeConnection.Connect);
-        QuorumConnection[] connections = Connect(node, plan.Threads.Max(), static () => QuorumConnection.Connect());
+        NativeConnection[] handles = Connect(node, threads, NativeConnection.Connect);
+        QuorumConnection[] connections = Connect(node, threads, static () => QuorumConnection.Connect());
         try
         {
-            foreach (int threads in plan.Threads)
+            bool hasGoal = threads == ThreadsOfGoal;
+            string text = threads.ToString(CultureInfo.InvariantCulture) + (threads == 1 ? " thread" : " threads");
+            Series one = context.Add(
+                $"throughput, {text}, one connection (native: a handle each)",
+                "calls/s",
+                hasGoal ? Goal.RatioAtLeast(1.3) : Goal.None);
+            Series slowest = context.Add(
+                $"slowest call, {text}, one connection (native: a handle each)",
+                "ms",
+                Goal.ManagedAtMost(250, "<= 250 ms"));
+            Series each = context.Add(
+                $"throughput, {text}, a connection each (native: a handle each)", "calls/s", Goal.None);
+            Series sleeps = context.Add(
+                $"the daemon's sleeps per call, {text}, one connection (native: a handle each)", "", Goal.None);
+            Series? switches = hasGoal
+                ? context.Add(
+                    $"switches between {text}, beside one that is busy (native: throughput, a handle each)",
+                    "/s",
+                    Goal.None)
+                : null;
+            WarmUp.Repeat(plan.WarmUpTime, () => Run(_ => connections[0].GetQuorate));
+            for (int pair = 0; pair < plan.Pairs; pair++)
             {
-                bool hasGoal = threads == ThreadsOfGoal;
-                string text = threads.ToString(CultureInfo.InvariantCulture) + (threads == 1 ? " thread" : " threads");
-                Series one = context.Add(
-                    $"throughput, {text}, one connection (native: a handle each)",
-                    "calls/s",
-                    hasGoal ? Goal.RatioAtLeast(1.3) : Goal.None);
-                Series slowest = context.Add(
-                    $"slowest call, {text}, one connection (native: a handle each)",
-                    "ms",
-                    Goal.ManagedAtMost(250, "<= 250 ms"));
-                Series each = context.Add(
-                    $"throughput, {text}, a connection each (native: a handle each)", "calls/s", Goal.None);
-                Series sleeps = context.Add(
-                    $"the daemon's sleeps per call, {text}, one connection (native: a handle each)", "", Goal.None);
-                Series? switches = hasGoal
-                    ? context.Add(
-                        $"switches between {text}, beside one that is busy (native: throughput, a handle each)",
-                        "/s",
-                        Goal.None)
-                    : null;
-                WarmUp.Repeat(plan.WarmUpTime, () => Run(_ => connections[0].GetQuorate));
-                for (int pair = 0; pair < plan.Pairs; pair++)
-                {
-                    Figures native = Run(i => handles[i].GetQuorate);
-                    Figures shared = Run(_ => connections[0].GetQuorate);
-                    one.Add(native.CallsPerSecond, shared.CallsPerSecond);
-                    slowest.Add(native.Slowest.TotalMilliseconds, shared.Slowest.TotalMilliseconds);
-                    sleeps.Add(native.SleepsPerCall, shared.SleepsPerCall);
-                    each.Add(native.CallsPerSecond, Run(i => connections[i].GetQuorate).CallsPerSecond);
-                    switches?.Add(native.CallsPerSecond, Switches(threads, plan.ThreadTime, node.Pid));
-                }
-
-                Figures Run(Func<int, Func<bool>> call) => Throughput(threads, plan.ThreadTime, call, node.Pid);
+                Figures native = Run(i => handles[i].GetQuorate);
+                Figures shared = Run(_ => connections[0].GetQuorate);
+                one.Add(native.CallsPerSecond, shared.CallsPerSecond);
+                slowest.Add(native.Slowest.TotalMilliseconds, shared.Slowest.TotalMilliseconds);
+                sleeps.Add(native.SleepsPerCall, shared.SleepsPerCall);
+                each.Add(native.CallsPerSecond, Run(i => connections[i].GetQuorate).CallsPerSecond);
+                switches?.Add(native.CallsPerSecond, Switches(threads, plan.ThreadTime, node.Pid));
             }
+
+            Figures Run(Func<int, Func<bool>> call) => Throughput(threads, plan.ThreadTime, call, node.Pid);
         }
         finally
         {
