@@ -67,6 +67,19 @@ public class ManyCallersTests(IpcConnectionType transport) : RequestFixture(tran
     }
 
     [Test]
+    public void After_Dispose_one_turn_ends_the_whole_backlog()
+    {
+        using BlockedPool blocked = new();
+        Pile(2000);
+        ValueTask<int> last = Connection.RequestAsync(Ask, new byte[64], Long);
+        Connection.Dispose();
+
+        Assert.Throws<ObjectDisposedException>(() => Connection.Request(Ask, new byte[64], Long));
+
+        Assert.That(last.IsFaulted);
+    }
+
+    [Test]
     public void A_waiting_call_holds_no_memory_for_its_answer()
     {
         const int Calls = 1000;

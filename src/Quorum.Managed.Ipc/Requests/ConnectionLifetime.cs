@@ -13,6 +13,8 @@ internal sealed class ConnectionLifetime(IpcTransport transport) : IDisposable
     // The type that the user has disposed, which ObjectDisposedException names.
     public Type Owner { get; set; } = typeof(IpcConnection);
 
+    public bool IsUsable => !_disposed && Volatile.Read(ref _reason) is null;
+
     public void ThrowIfUnusable(IpcStage stage)
     {
         ThrowIfDisposed();

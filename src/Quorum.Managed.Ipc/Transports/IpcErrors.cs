@@ -7,6 +7,9 @@ internal static class IpcErrors
 {
     public const string RaiseFileLimit = "Raise the limit (ulimit -n, LimitNOFILE=) or close connections.";
 
+    // Begins the sentence of a timeout that says what became of the request. It ends at the next full stop.
+    public const string RequestWas = " The request was ";
+
     public static IpcClosedException Gone(IpcStage stage) => new(
         stage, Errno.ENOTCONN, "The daemon closed the connection, or died.", IpcOptionNames.Reconnect);
 
@@ -25,7 +28,7 @@ internal static class IpcErrors
         IpcStage.Request,
         Errno.ETIMEDOUT,
         FormattableString.Invariant($"The daemon at {daemon} did not answer within {time.TotalSeconds:0.#######} s.")
-        + (isSent ? "" : $" The request was not sent; {Waiting(callsAhead)}."),
+        + (isSent ? "" : $"{RequestWas}not sent; {Waiting(callsAhead)}."),
         "It may be stopped, overloaded, or changing membership.");
 
     // The daemon works, and the request has spent its time behind other calls.
@@ -36,9 +39,9 @@ internal static class IpcErrors
         string.Create(
             CultureInfo.InvariantCulture,
             $"A call timed out after {time.TotalSeconds:0.#######} s, while the daemon at {daemon} was answering other "
-            + $"calls. The request was {(isSent ? "sent late" : "not sent")}; {Waiting(callsAhead)}. The daemon's last "
-            + $"answer was read {silence.TotalMilliseconds:0} ms ago."),
-        "Make fewer calls at once, or allow them more time.");
+            + $"calls.{RequestWas}{(isSent ? "sent late" : "not sent")}; {Waiting(callsAhead)}, and the last call was "
+            + $"served {silence.TotalMilliseconds:0} ms ago."),
+        "Unless the daemon has just paused or the thread pool is starved, make fewer calls at once.");
 
     // The time limit passed when only a part of a batch had been sent. The error must not mean "try again", because the
     // caller would then send the first part twice.

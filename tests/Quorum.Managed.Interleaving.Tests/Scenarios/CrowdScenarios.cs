@@ -147,6 +147,22 @@ internal sealed class CrowdScenarios
         });
     }
 
+    // The pool gets to the calls of a disposed connection only after their time. They must not blame the daemon.
+    public static void Disposed(int seed)
+    {
+        CrowdScenarios crowd = new();
+        Schedule.Run(seed, () =>
+        {
+            Schedule.Current.IsPoolBusy = true;
+            ValueTask<int>[] open =
+                [.. Enumerable.Range(0, 4).Select(_ => crowd.Start(1, TimeSpan.FromSeconds(1), default))];
+            crowd._lifetime.Dispose();
+            Thread.Sleep(2000);
+            Schedule.Current.IsPoolBusy = false;
+            Expect.That(open.All(static call => Failure(call) is ObjectDisposedException), "a call has another end");
+        });
+    }
+
     // The steps and the readings of the clock for each call of a backlog, from its beginning to its end.
     public static int CostOfEach(int calls, string end)
     {
