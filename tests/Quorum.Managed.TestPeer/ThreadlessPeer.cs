@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
@@ -9,6 +10,7 @@ namespace Quorum.Managed.TestPeer;
 internal static class ThreadlessPeer
 {
     private const long FreeAddresses = 256L << 20;
+    private const int RunningCalls = 1000;
 
     public static int Run()
     {
@@ -29,6 +31,13 @@ internal static class ThreadlessPeer
         Task run = monitor.RunWhileQuorateAsync(lost => Task.FromResult(ofFinishedWork = lost));
         Wait.ForAsync(run).GetAwaiter().GetResult();
         CancellationToken quorumLost = monitor.QuorumLost;
+        ConcurrentBag<CancellationToken> ofRunningWork = [];
+        for (int i = 0; i < RunningCalls; i++)
+        {
+            _ = monitor.RunWhileQuorateAsync(BlockWhenCancelledAsync);
+        }
+
+        Wait.Until(() => ofRunningWork.Count == RunningCalls, "the start of all work");
         Print();
 
         UseUpThreads();
@@ -37,8 +46,17 @@ internal static class ThreadlessPeer
 
         // If a thread has ended meanwhile, another one can start, and tells finished work a moment later.
         Wait.Until(() => ofFinishedWork.IsCancellationRequested, "the cancellation for finished work");
+        Wait.Until(() => ofRunningWork.All(static lost => lost.IsCancellationRequested), "the last cancellation");
         Print();
         return 0;
+
+        Task BlockWhenCancelledAsync(CancellationToken lost)
+        {
+            Task never = new TaskCompletionSource().Task;
+            _ = lost.Register(never.Wait);
+            ofRunningWork.Add(lost);
+            return never;
+        }
 
         void Print() =>
             Console.WriteLine($"{quorumLost.IsCancellationRequested} {ofFinishedWork.IsCancellationRequested}");

@@ -31,6 +31,8 @@ internal interface IActingPeriod
     // Keeps the tokens of finished work until the period is lost. Null if others may act as soon as the work has finished.
     FinishedWork? Finished { get; }
 
+    RunningCalls Calls { get; }
+
     // Counts every renewal that has arrived, and returns when others may act if this process hears nothing more. Null
     // without an end.
     Moment? RenewEnd();

@@ -1,6 +1,6 @@
 namespace Quorum.Managed;
 
-// Cancels the token of a period or of its work.
+// Cancels the token of a period or of its work. Running calls can be many, so they share their LossThreads.
 internal static class LossSignal
 {
     // A thread of its own cancels the token and runs its callbacks. The callbacks are user code: they may block, and
@@ -40,7 +40,8 @@ internal static class LossSignal
         }
     }
 
-    private static bool TryStart(Action step)
+    // False if this process can start no thread.
+    public static bool TryStart(Action step)
     {
         try
         {
@@ -54,7 +55,8 @@ internal static class LossSignal
         }
     }
 
-    private static void Cancel(CancellationTokenSource lost, Action<Exception>? unobservedError)
+    // The callbacks run on the calling thread.
+    public static void Cancel(CancellationTokenSource lost, Action<Exception>? unobservedError)
     {
         try
         {

@@ -29,6 +29,8 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
 
     public FinishedWork Finished { get; } = new();
 
+    public RunningCalls Calls { get; } = new();
+
     // For QuorumMonitor.QuorumLost.
     public CancellationToken Users => _users.Token;
 

@@ -38,8 +38,13 @@ internal sealed class QuorateRunner(
                     Owner = monitor,
                     DefaultGraceFor = options.FitsGrace ? options.GraceFor : null,
                 };
-                if (await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false) is { } hasFinished
-                    && (hasFinished || !options.Restart))
+                bool? outcome = await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false);
+                if (outcome != true)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                }
+
+                if (outcome is { } hasFinished && (hasFinished || !options.Restart))
                 {
                     return hasFinished;
                 }

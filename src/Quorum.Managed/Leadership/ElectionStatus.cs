@@ -21,7 +21,7 @@ internal sealed class ElectionStatus : IElectionReports
     private string? _loggedWait;
     private string? _end;
     private SharedTerm? _entered;
-    private SharedTerm? _ended;
+    private volatile SharedTerm? _ended;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
 
@@ -95,10 +95,16 @@ internal sealed class ElectionStatus : IElectionReports
     // The first reason counts, because a late renewal removes it. term: null if the stop is planned.
     public void WorkStops(SharedTerm? term)
     {
-        string? reason = term?.EndReason;
+        // Each call of the term comes here, and finding the reason takes longer than cancelling a call.
+        if (term is null || term == _ended)
+        {
+            return;
+        }
+
+        string? reason = term.EndReason;
         lock (_lock)
         {
-            if (term is null || term == _ended)
+            if (term == _ended)
             {
                 return;
             }

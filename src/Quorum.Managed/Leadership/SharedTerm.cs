@@ -131,6 +131,8 @@ internal sealed class SharedTerm : IActingPeriod
     // Another process may lead when the work has finished.
     public FinishedWork? Finished => null;
 
+    public RunningCalls Calls { get; } = new();
+
     // Completes when others may lead.
     public Task Ended => _ended.Task;
 

@@ -186,6 +186,8 @@ public sealed class TimeLeftPropertyTests
 
         public FinishedWork? Finished => null;
 
+        public RunningCalls Calls { get; } = new();
+
         public Moment? RenewEnd() => Time.Now() + cluster.MaxSeenRemaining;
     }
 

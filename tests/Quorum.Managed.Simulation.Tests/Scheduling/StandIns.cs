@@ -100,6 +100,20 @@ internal sealed class Thread(ThreadStart run)
     }
 }
 
+// No thread can block here, so each wait times out at once.
+internal static class Monitor
+{
+    public static bool Wait(object key, TimeSpan timeout) => false;
+
+    public static void Pulse(object key)
+    {
+    }
+
+    public static void PulseAll(object key)
+    {
+    }
+}
+
 internal readonly struct SpinWait
 {
     public void SpinOnce() => Scheduler.Current!.RunNewThread();

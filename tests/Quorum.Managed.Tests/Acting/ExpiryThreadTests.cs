@@ -107,7 +107,7 @@ public sealed class ExpiryThreadTests
         SharedTerm term = new("billing", new FakeTerm(1, time.Now() + TimeSpan.FromSeconds(2)));
         time.SuspendAt(reading);
 
-        using EndAlarm alarm = new(term, time, static () => TimeSpan.FromSeconds(1), null);
+        using EndAlarm alarm = new(term, time, static _ => TimeSpan.FromSeconds(1));
 
         await Wait.UntilAsync(() => time.Now().Ticks > 0 && alarm.Token.IsCancellationRequested, "the alarm");
     }

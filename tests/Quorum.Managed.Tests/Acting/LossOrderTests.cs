@@ -33,7 +33,7 @@ public sealed class LossOrderTests
     }
 
     [Test]
-    public async Task QuorumLost_and_finished_work_hear_of_a_loss_although_the_process_can_start_no_thread()
+    public async Task QuorumLost_and_all_work_hear_of_a_loss_although_the_process_can_start_no_thread()
     {
         string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         await using NodeProcess peer = NodeProcess.Start(
@@ -105,7 +105,7 @@ public sealed class LossOrderTests
         SuspendableTimeProvider time = new();
         Moment end = time.Now() + TimeSpan.FromHours(1);
         SharedTerm term = new("billing", new FakeTerm(1, end) { End = () => end });
-        using EndAlarm alarm = new(term, time, static () => Second, null);
+        using EndAlarm alarm = new(term, time, static _ => Second);
 
         end = time.Now() + (1.5 * Second);
         time.Advance(0.5 * Second);

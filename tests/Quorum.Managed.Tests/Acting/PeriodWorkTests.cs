@@ -17,7 +17,7 @@ public sealed class PeriodWorkTests
             PeriodWork.GraceTooLong("the term", Second * grace, Second, Second * 2)?.Message, Does.EndWith(advice));
 
     [Test]
-    public void Work_whose_call_was_cancelled_never_starts()
+    public async Task Work_whose_call_was_cancelled_never_starts()
     {
         bool hasStarted = false;
         PeriodWork work = WorkOf(_ => Task.FromResult(hasStarted = true), new SuspendableTimeProvider());
@@ -25,19 +25,20 @@ public sealed class PeriodWorkTests
         // The start and the cancellation race on the thread pool.
         for (int round = 0; round < 200; round++)
         {
-            Assert.CatchAsync<OperationCanceledException>(() => work.RunAsync(new Period(), new(canceled: true)));
+            using CancellationTokenSource stop = new();
+            Assert.That(await work.RunAsync(new Period { LastsRead = stop.Cancel }, stop.Token), Is.Null);
         }
 
         Assert.That(hasStarted, Is.False);
     }
 
     [Test]
-    public void Call_that_is_cancelled_throws_although_its_work_returns()
+    public async Task Call_that_is_cancelled_has_not_finished_although_its_work_returns()
     {
         using CancellationTokenSource stop = new();
         PeriodWork work = WorkOf(_ => stop.CancelAsync(), new SuspendableTimeProvider());
 
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(work.RunAsync(new Period(), stop.Token)));
+        Assert.That(await Wait.ForAsync(work.RunAsync(new Period(), stop.Token)), Is.False);
     }
 
     [Test]
@@ -178,11 +179,11 @@ public sealed class PeriodWorkTests
         bool hasStarted = false;
         int readings = 0;
         PeriodWork work = new(_ => Task.FromResult(hasStarted = true), Second, true, time, null) { Owner = time };
-        Task run = work.RunAsync(new Period { End = HoldUpTheLastLook }, stop.Token);
+        Task<bool?> run = work.RunAsync(new Period { End = HoldUpTheLastLook }, stop.Token);
 
         Wait.Until(() => checks.Task.IsCompleted, "the last check");
         stop.Cancel();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(run));
+        Assert.That(() => Wait.ForAsync(run), Is.Null);
         callEnded.SetResult();
         Quiet.For(Second / 10);
         Assert.That(hasStarted, Is.False);
@@ -268,7 +269,7 @@ public sealed class PeriodWorkTests
         end.SetResult();
         Assert.That(
             () => Wait.ForAsync(run),
-            waits ? Throws.InstanceOf<OperationCanceledException>() : Throws.InstanceOf<TimeoutException>());
+            waits ? Throws.Nothing : Throws.InstanceOf<TimeoutException>());
     }
 
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
@@ -281,7 +282,16 @@ public sealed class PeriodWorkTests
         // It lasts for this many readings of Lasts.
         public int LooksLeft { get; set; } = int.MaxValue;
 
-        public bool Lasts => LooksLeft-- > 0;
+        public Action? LastsRead { get; init; }
+
+        public bool Lasts
+        {
+            get
+            {
+                LastsRead?.Invoke();
+                return LooksLeft-- > 0;
+            }
+        }
 
         public CancellationToken Lost => default;
 
@@ -302,6 +312,8 @@ public sealed class PeriodWorkTests
         public TimeSpan? MinRemaining => null;
 
         public FinishedWork? Finished { get; } = new();
+
+        public RunningCalls Calls { get; } = new();
 
         public Func<Moment?> End { get; init; } = static () => null;
 

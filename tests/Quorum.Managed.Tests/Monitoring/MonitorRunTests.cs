@@ -38,6 +38,17 @@ public sealed class MonitorRunTests : MonitorFixture
     }
 
     [Test]
+    public async Task Call_that_is_cancelled_throws_although_its_work_returns([Values] bool restart)
+    {
+        await MakeQuorateAsync();
+        using CancellationTokenSource stop = new();
+
+        Task run = Monitor.RunWhileQuorateAsync(_ => stop.CancelAsync(), new() { Restart = restart }, stop.Token);
+
+        Assert.CatchAsync<OperationCanceledException>(() => run.WaitAsync(Bound));
+    }
+
+    [Test]
     public async Task A_callback_that_blocks_holds_up_no_work()
     {
         await MakeQuorateAsync();

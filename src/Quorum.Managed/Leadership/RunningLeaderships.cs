@@ -1,0 +1,75 @@
+namespace Quorum.Managed;
+
+// The terms of an election as its running work sees them, one for each call. Thread-safe.
+internal sealed class RunningLeaderships
+{
+    private readonly Lock _lock = new();
+    private readonly LinkedList<Leadership> _leading = new();
+
+    // Those that were found to have no time left. They are kept apart, so that no later search passes them again.
+    private readonly LinkedList<Leadership> _stopping = new();
+
+    // One whose work still runs, although FindLeading has found it without time. The token of work that has finished
+    // is cancelled too, but only after that work has been removed.
+    public Leadership? Stopping
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _stopping.First?.Value;
+            }
+        }
+    }
+
+    private LinkedListNode<Leadership>? Newest
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _leading.Last;
+            }
+        }
+    }
+
+    public LinkedListNode<Leadership> Add(Leadership leadership)
+    {
+        lock (_lock)
+        {
+            return _leading.AddLast(leadership);
+        }
+    }
+
+    public void Remove(LinkedListNode<Leadership> entry)
+    {
+        lock (_lock)
+        {
+            entry.List!.Remove(entry);
+        }
+    }
+
+    // The newest one that has time left.
+    public Leadership? FindLeading()
+    {
+        while (Newest is { } entry)
+        {
+            // Outside of the lock, because reading it can end the term.
+            if (entry.Value.Remaining != TimeSpan.Zero)
+            {
+                return entry.Value;
+            }
+
+            lock (_lock)
+            {
+                if (entry.List == _leading)
+                {
+                    _leading.Remove(entry);
+                    _stopping.AddFirst(entry);
+                }
+            }
+        }
+
+        return null;
+    }
+}
