@@ -13,6 +13,8 @@ core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
     "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
 term=("$src"/Quorum.Managed/Leadership/SharedTerm.cs Scenarios/TermScenarios.cs)
+loss=("$src"/Quorum.Managed/Acting/{EndAlarm,IActingPeriod,LossSignal,LossThreads,RunningCalls}.cs
+    Scenarios/LossScenarios.cs)
 rm -rf "$target"
 mkdir -p "$target"
 
@@ -73,3 +75,13 @@ copy Core LooseGate StartGate 'Interlocked.CompareExchange\(ref _state, Started,
 copy Term Real
 # A run enters a term that the last one has just left.
 copy Term LateEntry SharedTerm '_users == 0 \|\| IsLost' 'IsLost'
+
+copy Loss Real
+# A thread runs a step, and leaves no free thread for the others.
+copy Loss Unreplaced LossThreads 'KeepOneFree\(\);(\s+step.OnThread)' '\1'
+# A thread that could not be started still counts as free.
+copy Loss Phantom LossThreads '_free--;(\s+steps =)' '\1'
+# Idle threads stay after the last call.
+copy Loss Lingering LossThreads 'Monitor.PulseAll\(_steps\);' ';'
+# A later moment overwrites an earlier one in the timer.
+copy Loss Overwritten EndAlarm 'while \(Wanted' 'if (Wanted'

@@ -34,6 +34,9 @@ internal sealed class Schedule
 
     public static object Me => _strand!;
 
+    // Whether some starts of a thread fail.
+    public bool LacksThreads { get; set; }
+
     // Whether all threads of the pool are taken.
     public bool IsPoolBusy { get; set; }
 

@@ -24,5 +24,13 @@ internal sealed class Thread(Action<object?> body)
         return true;
     }
 
-    public void UnsafeStart(object? state = null) => Schedule.Start(() => body(state));
+    public void UnsafeStart(object? state = null)
+    {
+        if (Schedule.Current.LacksThreads && Schedule.Next(2) == 0)
+        {
+            throw new InsufficientMemoryException();
+        }
+
+        Schedule.Start(() => body(state));
+    }
 }
