@@ -43,6 +43,9 @@ internal static class ChildCommands
             case ["lease"]:
                 await LeaseMeasure.FollowAsync();
                 return 0;
+            case ["loss", var calls]:
+                await LossMeasure.LeadAsync(Number(calls));
+                return 0;
             case ["keys", var count]:
                 await SimulatorMeasure.KeysAsync(Number(count));
                 return 0;

@@ -78,6 +78,7 @@ internal sealed class Page(PairedContext context)
         (Location, "loop", Loop),
         (Location, "client", Client),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),
+        (Appendix, "loss", [.. LossMeasure.Titles]),
         (Appendix, "libquorum", Libquorum),
         (Appendix, "more", More),
         (Appendix, "many", Many),

@@ -24,6 +24,7 @@ internal static class PairedCommand
         ("monitors", MonitorsMeasure.RunAsync),
         ("restart", RestartMeasure.RunAsync),
         ("leases", LeaseMeasure.RunAsync),
+        ("loss", LossMeasure.RunAsync),
         ("simulator", SimulatorMeasure.RunAsync),
         ("services-shared-memory", context => ServicesMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("services-socket", context => ServicesMeasure.RunAsync(context, ClusterIpc.Socket)),
