@@ -85,6 +85,7 @@ internal sealed class Page(PairedContext context)
         (Location, "callers", [.. Threads, .. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),
+        (Appendix, "loss", [.. LossMeasure.Titles]),
         (Appendix, "libquorum", Libquorum),
         (Appendix, "more", More),
         (Appendix, "many", Many),
