@@ -47,7 +47,7 @@ internal sealed record WaitingReason(object Codes, string Text)
     public static WaitingReason Of(Exception? error, LeaderInfo? leader, string text)
     {
         bool hasCodes = error is QuorumConnectException or QuorumException { Error: not CorosyncError.NotSupported };
-        return new((FailureCodes.Of(error), hasCodes ? null : Failures.WithoutFileNames(text), leader?.NodeId), text);
+        return new((FailureCodes.Of(error), hasCodes ? null : Failures.WithoutDetails(text), leader?.NodeId), text);
     }
 
     private static string? TextOf(QuorumSnapshot snapshot, bool isLeased) => snapshot.State switch

@@ -1,6 +1,6 @@
 using Quorum.Managed.Ipc;
 
-namespace Quorum.Managed.Tests;
+namespace Quorum.Managed.Tests.Connections;
 
 public sealed class FailuresTests
 {
