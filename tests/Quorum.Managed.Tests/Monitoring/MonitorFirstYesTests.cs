@@ -1,3 +1,5 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Tests;
 
 /// <summary>What the first yes has, if nothing has to be proved before it.</summary>
@@ -15,6 +17,25 @@ public sealed class MonitorFirstYesTests : MonitorFixture
         Daemon.Say(true, Ring, All);
         QuorumSnapshot first = await Monitor.WaitForQuorumAsync().WaitAsync(Bound);
         Assert.That((first.IsExclusive, first.FencingToken), Is.EqualTo(((bool?)true, (ulong?)Ring.Sequence)));
+    }
+
+    [Test]
+    public async Task Work_has_a_fencing_token_if_a_shorter_node_list_brings_quorum_back()
+    {
+        Dictionary<NodeId, ulong> shorter = Daemon.Votes;
+        Daemon.Votes = new(shorter) { [new(4)] = 3 };
+        Daemon.Say(false, Ring, All);
+        Monitor.Start();
+        await Daemon.WaitAnswersAsync(1);
+        ulong? token = null;
+        Task work = Monitor.RunWhileQuorateAsync(_ => Task.FromResult(token = Monitor.Current.FencingToken));
+
+        // A reading that begins after the yes takes longer than the work.
+        Daemon.Reads = () => Daemon.VotesListed = Monitor.Current.IsQuorate ? work : Task.CompletedTask;
+        Daemon.Votes = shorter;
+        Daemon.Say(true, Ring, All);
+        await work.WaitAsync(Bound);
+        Assert.That(token, Is.EqualTo(Ring.Sequence));
     }
 
     // The process was suspended just before it asked, and the ring has changed meanwhile.

@@ -30,6 +30,7 @@ public sealed class MonitorLoadTests : MonitorFixture
         await StartAsync();
         TaskCompletionSource listed = new();
         Daemon.VotesListed = listed.Task;
+        Daemon.Votes = new(Daemon.Votes) { [new(3)] = 5 };
         NodeList two = NodeList.Create([new(1), new(2)]);
         Daemon.Say(true, new RingId(new NodeId(1), Ring.Sequence + 4), two);
         await WaitAsync(now => now.Members == two);
@@ -39,7 +40,6 @@ public sealed class MonitorLoadTests : MonitorFixture
         }
 
         Assert.That(Monitor.Current.IsQuorate);
-        Daemon.Votes = new(Daemon.Votes) { [new(3)] = 5 };
         listed.SetResult();
         await WaitAsync(static now => now.IsExclusive == false);
     }

@@ -161,6 +161,22 @@ public sealed class ProbeOrderTests
         Assert.That(_core.LeaseEnd - asked, Is.EqualTo(2 * Second));
     }
 
+    // This node had refused the shorter list, and the other nodes made it quorate. Nothing reports its second reload.
+    [Test]
+    public async Task Leased_monitor_without_a_majority_notices_a_shorter_list_within_a_second()
+    {
+        await ConnectAsync(QuorumAssurance.Leased);
+        Dictionary<NodeId, ulong> shorter = _daemon.Votes;
+        _daemon.Votes = new(shorter) { [new(4)] = 3 };
+        await ProbeAsync();
+        Assert.That(_core.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.NotExclusive));
+
+        _daemon.Votes = shorter;
+        _time.Jump(Second);
+        await ProbeAsync();
+        Assert.That(_core.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.Settling));
+    }
+
     private async Task ConnectAsync(QuorumAssurance assurance)
     {
         (_time, _identity) = (new(), MonitorIdentity.Take("probe"));

@@ -267,12 +267,13 @@ internal sealed class FakeDaemon
             }
 
             daemon.VoteReadings++;
+            Dictionary<NodeId, ulong> votes = daemon.Votes;
             await daemon.VotesListed.WaitAsync(end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await (end.IsCancellationRequested ? daemon.Cancelled : Task.CompletedTask);
             end.ThrowIfCancellationRequested();
             return new(
                 daemon.Timing,
-                new ConfiguredVotes(daemon.Votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false));
+                new ConfiguredVotes(votes, daemon.HasDevice, daemon.HasDevice ? 1UL : 0, null, false));
         }
 
         public void EndReading() => daemon.EndedReadings++;
