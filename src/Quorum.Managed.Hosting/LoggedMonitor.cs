@@ -72,7 +72,9 @@ internal sealed class LoggedMonitor(QuorumMonitor monitor, SafeLogger logger)
                 logger.StillUnknown(snapshot.UnknownReason);
                 break;
             case QuorumState.Unknown:
-                logger.Unknown(snapshot.UnknownReason, snapshot.Error?.Message ?? "no error");
+                string why = snapshot.Error?.Message
+                    ?? QuorumStateNames.Explain(snapshot.UnknownReason, monitor.Assurance == QuorumAssurance.Leased);
+                logger.Unknown(snapshot.UnknownReason, why);
                 break;
             default:
                 break;

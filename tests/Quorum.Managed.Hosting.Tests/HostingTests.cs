@@ -12,6 +12,7 @@ using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
+using Quorum.Managed.Tests;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Hosting.Tests;
@@ -81,7 +82,24 @@ public sealed class HostingTests : HostFixture
             logs.GetLogsAsync(), static line => line.Level > LogLevel.Information, "a warning");
         await host.StopAsync();
         Assert.That(
-            warning.Message, Does.StartWith("Quorum is unknown: Disconnected, ").And.Not.Contain("no error"));
+            warning.Message, Does.StartWith("Quorum is unknown: Disconnected, ").And.Contain("without-daemon"));
+    }
+
+    [Test]
+    public async Task Unknown_state_without_an_error_is_explained()
+    {
+        FakeLogger logger = new();
+        SuspendableTimeProvider time = new();
+        FakeDaemon daemon = new();
+        await using QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.None }, time, daemon.ConnectAsync);
+        daemon.Say(true, new(new(1), 5), [new(1), new(2)]);
+        new LoggedMonitor(monitor, new SafeLogger(logger)).Start();
+        await WaitAsync(monitor, static snapshot => snapshot.IsQuorate);
+        daemon.Hang();
+        time.Advance(TimeSpan.FromSeconds(3));
+        FakeLogRecord warning =
+            await Wait.ForAsync(logger.Collector.GetLogsAsync(), static line => line.Id.Id == 4, "a warning");
+        Assert.That(warning.Message, Is.EqualTo("Quorum is unknown: Stale, corosync does not answer"));
     }
 
     [Test]
