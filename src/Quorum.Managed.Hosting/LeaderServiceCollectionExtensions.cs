@@ -56,6 +56,7 @@ public static class LeaderServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         LeaderElection.CheckName(name);
         MissingKeys.AddTo(services);
+        UnreadSettings.AddTo(services);
         ServiceHost.AddTo(services);
         services.TryAddSingleton<OptionsManager<LeaderElectionSettings>>();
         services.TryAddEnumerable(

@@ -31,6 +31,15 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
     public static void AddUser(object condition, Type service) =>
         Users.GetValue(condition, static _ => [])[service] = true;
 
+    // The parameters of the constructors that the container calls. It prefers the longest constructor.
+    public static IEnumerable<ParameterInfo> ParametersOf(IServiceCollection registered) => registered
+        .Select(static each => (each.IsKeyedService ? each.KeyedImplementationType : each.ImplementationType)
+            ?.GetConstructors().MaxBy(static constructor => constructor.GetParameters().Length))
+        .OfType<ConstructorInfo>()
+        .Where(static constructor => constructor.DeclaringType != typeof(QuorumMonitorService))
+        .Distinct()
+        .SelectMany(static constructor => constructor.GetParameters());
+
     // Call it when the hosted services have been created.
     public void WarnOnce()
     {
@@ -147,18 +156,8 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
     private ServiceDescriptor? FindWithoutKey<T>() =>
         registered.LastOrDefault(static each => each.ServiceType == typeof(T) && !each.IsKeyedService);
 
-    // The parameters of this type in the constructors that the container calls. It prefers the longest constructor.
     private ParameterInfo[] FindParameters<T>() =>
-    [
-        .. registered
-            .Select(static each => (each.IsKeyedService ? each.KeyedImplementationType : each.ImplementationType)
-                ?.GetConstructors().MaxBy(static constructor => constructor.GetParameters().Length))
-            .OfType<ConstructorInfo>()
-            .Where(static constructor => constructor.DeclaringType != typeof(QuorumMonitorService))
-            .Distinct()
-            .SelectMany(static constructor => constructor.GetParameters())
-            .Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T))),
-    ];
+        [.. ParametersOf(registered).Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T)))];
 
     // The registration of the election without a key.
     public sealed class FirstElection : ServiceDescriptor

@@ -105,6 +105,7 @@ public static class QuorumServiceCollectionExtensions
     {
         services.AddStartSettings();
         MissingKeys.AddTo(services);
+        UnreadSettings.AddTo(services);
         ServiceHost.AddTo(services);
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<QuorumMonitorSettings>, QuorumMonitorSettingsValidator>());

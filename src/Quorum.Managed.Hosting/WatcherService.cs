@@ -28,6 +28,7 @@ internal abstract class WatcherService : IHostedLifecycleService
     public virtual Task StartingAsync(CancellationToken cancellationToken)
     {
         _services.GetRequiredService<MissingKeys>().WarnOnce();
+        _services.GetRequiredService<UnreadSettings>().WarnOnce();
         return Task.CompletedTask;
     }
 
