@@ -75,6 +75,34 @@ public sealed class MiddlewareAtLossTests
         return await Wait.ForAsync(_seen.Task);
     }
 
+    // The timeout cancels RequestAborted, although the client still waits.
+    [Test]
+    public async Task Result_after_a_request_timeout_is_aborted_only_after_a_loss([Values] bool isLost)
+    {
+        await using WebApplication app = await WebServer.StartAsync(
+            _monitor,
+            app =>
+            {
+                app.UseRequestTimeouts();
+                app.MapPost("/", OutlastAsync).RequireQuorum().WithRequestTimeout(TimeSpan.FromMilliseconds(1));
+            },
+            static services => services.AddRequestTimeouts());
+
+        Assert.That(await PostAsync(app, 1), isLost ? Is.Null : Is.EqualTo(HttpStatusCode.Created));
+
+        async Task OutlastAsync(HttpContext context)
+        {
+            await Task.Delay(Timeout.Infinite, context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isLost)
+            {
+                _monitor.SetInquorate();
+            }
+
+            await EndAsync(context, Ending.Json);
+        }
+    }
+
     [Test]
     public async Task Response_that_had_begun_keeps_its_status([Values(1, 2)] int http)
     {
