@@ -7,7 +7,7 @@ namespace Quorum.Managed.Tests;
 [TestFixture(QuorumAssurance.None)]
 [TestFixture(QuorumAssurance.Live)]
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
-public sealed class RepairedListTests(QuorumAssurance assurance)
+public sealed class RepairedListTests(QuorumAssurance assurance) : IDisposable
 {
     private static readonly RingId Ring = new(new NodeId(1), 9);
     private static readonly NodeList Two = [new(1), new(2)];
@@ -38,9 +38,10 @@ public sealed class RepairedListTests(QuorumAssurance assurance)
     }
 
     [TearDown]
-    public async Task EndAsync()
+    public async Task EndAsync() => await _connection.DisposeAsync();
+
+    public void Dispose()
     {
-        await _connection.DisposeAsync();
         _core.Dispose();
         _identity.Dispose();
     }
@@ -51,11 +52,10 @@ public sealed class RepairedListTests(QuorumAssurance assurance)
         await (hasAnsweredNo ? ProbeAsync() : Task.CompletedTask);
         _daemon.VotesListed = _listed.Task;
         Repair();
-        Task probing = ProbeAsync();
+        await ProbeAsync();
         Assert.That(_core.Current.IsQuorate, Is.False, "before the list is read");
 
-        _listed.SetResult();
-        await probing;
+        await EndReadingAsync();
         Assert.That(_core.Current.FencingToken, Is.EqualTo(Ring.Sequence));
     }
 
@@ -66,11 +66,25 @@ public sealed class RepairedListTests(QuorumAssurance assurance)
         await ProbeAsync();
         int readings = _daemon.VoteReadings;
         Repair();
-        Task probing = ProbeAsync();
+        await ProbeAsync();
         Assert.That(_daemon.VoteReadings, Is.EqualTo(readings), "cmap's connection serves one reader at a time");
 
-        _listed.SetResult();
-        await probing;
+        await EndReadingAsync();
+        Assert.That(_core.Current.IsQuorate, Is.False, "by the old list");
+        Assert.That(_core.Facts.Plan.Within, Is.LessThan(_core.ProbeInterval));
+        await ProbeAsync();
+        Assert.That(_core.Current.FencingToken, Is.EqualTo(Ring.Sequence));
+    }
+
+    // After a gap, the yes would need the record of stalls, which is in cmap too.
+    [Test]
+    public async Task Slow_reading_causes_no_gap()
+    {
+        _daemon.VotesListed = _listed.Task;
+        _daemon.RecordError = new IOException("Late.");
+        Repair();
+        Assert.That(await CountReadingsAsync(seconds: 5), Is.EqualTo(1));
+        await EndReadingAsync();
         Assert.That(_core.Current.FencingToken, Is.EqualTo(Ring.Sequence));
     }
 
@@ -149,6 +163,12 @@ public sealed class RepairedListTests(QuorumAssurance assurance)
     }
 
     private async Task ProbeAsync() => _probe.Report((await Wait.ForAsync(_probe.ProbeAsync(default)))!.Value, default);
+
+    private Task EndReadingAsync()
+    {
+        _listed.SetResult();
+        return Wait.ForAsync(_probe.Reading);
+    }
 
     private void List(int nodes) =>
         _daemon.Votes = Enumerable.Range(1, nodes).ToDictionary(static id => new NodeId((uint)id), static _ => 1UL);
