@@ -118,7 +118,7 @@ internal static class LeadersCommand
         }
 
         return unled.Intersect(pacemaker.Lost, StringComparer.Ordinal).ToArray() is [_, ..] lost
-            ? new(lost, $"{WhoLeads(lost)}, because the resource is on a node that is lost and not fenced yet. The "
+            ? new(lost, $"{WhoLeads(lost)}, because Pacemaker last saw the resource on an absent or unclean node. The "
                 + "leader may still work there. See 'quorum status'.")
             : null;
 

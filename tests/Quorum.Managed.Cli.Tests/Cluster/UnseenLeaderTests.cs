@@ -85,7 +85,7 @@ public sealed class UnseenLeaderTests
         CommandResult result = await cluster.RunAsync(command);
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((code, output)), result.Error);
-        Assert.That(result.Error, code == 2 ? Does.Match("not known: who leads billing, .* not fenced") : Is.Empty);
+        Assert.That(result.Error, code == 2 ? Does.Match("not known: who leads billing, .* last saw") : Is.Empty);
     }
 
     private static RecordedCluster WithoutPacemaker() => new(script: FakeCrmMon.Outcomes["NotRunning"].Script);
