@@ -35,6 +35,14 @@ try
     _ = Directory.CreateDirectory(packages);
     File.WriteAllText(
         Path.Combine(packages, ".gitignore"), "# Other clones need these packages to restore.\n!*.nupkg\n");
+
+    // The user's own file may hand the packages to Git LFS.
+    string attributes = Path.Combine(packages, ".gitattributes");
+    if (!File.Exists(attributes))
+    {
+        File.WriteAllText(attributes, "# Converting line endings would damage these packages.\n*.nupkg binary\n");
+    }
+
     file.Save();
     string[] warnings = [.. Warnings.Find(file.Location, Feed)];
     Console.WriteLine(warnings is []

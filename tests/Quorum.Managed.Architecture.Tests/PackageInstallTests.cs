@@ -190,6 +190,23 @@ public sealed class PackageInstallTests
     }
 
     [Test]
+    public async Task Packages_are_binary_in_a_repository_that_takes_all_files_for_text()
+    {
+        Write("repository/.gitattributes", "* text eol=lf\n");
+        string output = await RunAsync($"git init -q ..; {AddFeed}; git check-attr text quorum-packages/a.nupkg");
+        Assert.That(output, Does.EndWith("text: unset\n"));
+    }
+
+    [Test]
+    public async Task Attributes_that_the_user_has_given_the_packages_stay()
+    {
+        const string Attributes = "repository/service/quorum-packages/.gitattributes";
+        Write(Attributes, "*.nupkg filter=lfs -text\n");
+        await RunAsync(AddFeed);
+        Assert.That(Read(Attributes), Is.EqualTo("*.nupkg filter=lfs -text\n"));
+    }
+
+    [Test]
     public async Task File_in_a_Windows_code_page_keeps_its_text()
     {
         const string Text = """<?xml version="1.0" encoding="windows-1252"?><!-- Zoë --><configuration />""";
