@@ -109,14 +109,19 @@ internal sealed partial class Checker
         }
 
         Require(
-            connects == 0 || world.HasHadBursts || world.Setup.PacemakerStart is not null,
+            connects <= RepairReadings(client) || world.HasHadBursts || world.Setup.PacemakerStart is not null,
             $"{process} connects again while all is well");
         int open = process.Sessions.Count(session => session.Client == client);
         Require(
             client.IsElection
-                || open <= (isLeased ? 3 : 1) + (options.IncludeNames ? 1 : 0) + (options.IncludeVotes ? 1 : 0),
+                || open <= (isLeased ? 3 : 1) + (options.IncludeNames ? 1 : 0) + (options.IncludeVotes ? 1 : 0)
+                    + RepairReadings(client),
             $"the monitor of {process} keeps {open} connections while all is well");
     }
+
+    // In 5 s. A monitor that is quorate only by lowered expected votes reads the node list every 10 s.
+    private int RepairReadings(Client client) => client.Published is { Snapshot.IsExclusive: false }
+        && Cluster.Configuration.Option is not (VoteOption.TwoNode or VoteOption.Device) ? 1 : 0;
 
     // In 5 s. A lease sends pairs of messages, reads three timeouts for each, and asks corosync after each and twice in
     // between. It also reads the timeouts up to three times a second, and the node list every 10 s. IncludeNames reads
@@ -127,7 +132,8 @@ internal sealed partial class Checker
             options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
         double timeouts = Math.Sign(pairs) * 15;
         double asked = Math.Max(2 * pairs, timeouts);
-        double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0);
+        double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0)
+            + RepairReadings(client);
         int nodes = client.Process.Node.Configuration.Nodes;
         return service switch
         {

@@ -64,8 +64,11 @@ internal sealed partial class Checker
             process.AskingSince is not { } since
                 || Now < Moment.Later(process.WellSince, since) + WithDrift(Questions.Timeout) + Slack,
             $"a request of {process} has not ended at its timeout");
+
+        // An answer in one election gives the leader of the other one its full time again.
+        Moment? newLeaderAt = world.Setup.HasTwoElections ? Moment.Later(_secondLeaderBeganAt, _leaderBeganAt) : null;
         Require(
-            process.ListingSince is not { } asked || Now - asked < Questions.Timeout * 2
+            process.ListingSince is not { } asked || Now - Moment.Later(newLeaderAt, asked) < Questions.Timeout * 2
             || !IsCalmSince(process, asked) || process.Node.Daemon!.Totem.Ring.WholeAt < asked + Questions.Timeout,
             $"{process} asks who leads while all is well, and gets no answer");
     }

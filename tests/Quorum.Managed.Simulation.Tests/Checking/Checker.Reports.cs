@@ -161,6 +161,7 @@ internal sealed partial class Checker
             $"{process} does not have the votes of its ring");
         Require(
             !HadTimeToRead(Purpose.Names, daemon.RenamedAt) || Cluster.Configuration.Lack == Lack.NodeList
+                || daemon.HasRefused
                 || string.Equals(now.Names?[new NodeId(1)], Cluster.FirstName, StringComparison.Ordinal),
             $"{process} does not have the new name of a node");
 

@@ -83,6 +83,18 @@ internal sealed class Administrator(World world)
         }
     }
 
+    // The new node never starts.
+    public void AddAndTakeBack(TimeSpan after)
+    {
+        Begin(ChangeTwiceAsync(Listed));
+
+        async Task ChangeTwiceAsync(NodeSet list)
+        {
+            await ChangeAsync(list + NodeSet.Of((NodeSet.UpTo(8) - list).Lowest), new Slip(after));
+            await ChangeAsync(list, new Slip(Round));
+        }
+    }
+
     private void Begin(Task change)
     {
         (IsBusy, Changes) = (true, Changes + 1);

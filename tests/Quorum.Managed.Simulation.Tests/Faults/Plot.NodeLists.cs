@@ -126,6 +126,17 @@ internal sealed partial class Plot
         faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStalls), stays, (step * 2) + world.Setup.LongestDuration);
     }
 
+    // One of three nodes is off, so a fourth node in the list takes quorum away. The administrator takes it back.
+    private async Task TooEarlyAsync()
+    {
+        TimeSpan outage = Chance.Seconds(1, 4);
+        TimeSpan step = Timing.Exclusion + Chance.Seconds(3, 6);
+        faults.Apply(Fault.PowerOff, Victim(), (step * 2) + outage);
+        await Scheduler.Sleep(step);
+        Administrator.AddAndTakeBack(outage);
+        await Scheduler.Sleep(outage + step);
+    }
+
     // Any change with any slip, and a few faults while the lists differ.
     private async Task AnyChangeAsync()
     {

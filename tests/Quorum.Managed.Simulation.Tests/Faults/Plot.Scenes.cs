@@ -32,6 +32,7 @@ internal sealed partial class Plot
             .. Times(10, setup.ChangesNodeList, RefusalAsync),
             .. Times(20, setup.ChangesNodeList, AnyChangeAsync),
             .. Times(15, setup.ChangesNodeList && Cluster.Nodes.Length == 3, SuccessorAsync),
+            .. Times(isLive ? 100 : 5, setup.ChangesNodeList && Cluster.Nodes.Length == 3, TooEarlyAsync),
             .. Times(hasDuration ? 40 : 10, setup.ChangesNodeList, EarlyDeletionAsync),
             .. Times(hasDuration ? 80 : 5, setup.ChangesNodeList && Administrator.CanAdd, OldListAsync),
             .. Times(10, hasSides && setup.Configuration.Option == VoteOption.Device, OneDownAsync),

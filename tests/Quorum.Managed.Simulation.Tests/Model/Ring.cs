@@ -21,8 +21,8 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     // Whether it has had the majority, by the list of any of its members.
     public bool IsExclusive { get; set; }
 
-    // Whether the machine of one of its members has been retired.
-    public bool HasLostMachine { get; set; }
+    // The members whose machines have been retired since.
+    public NodeSet Retired { get; set; }
 
     // How long its members need to finish it, if nothing is lost.
     public TimeSpan TimeToCommit { get; } = Chance.Milliseconds(0, Chance.Of(20, 80));

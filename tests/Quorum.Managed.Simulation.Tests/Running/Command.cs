@@ -18,6 +18,8 @@ internal static class Command
 
     private static int Main(string[] arguments)
     {
+        // The simulated daemons listen only at the default address.
+        Environment.SetEnvironmentVariable(QuorumEndpoint.EnvironmentVariable, null);
         if (arguments is [Worker.Argument])
         {
             Worker.Serve();

@@ -179,7 +179,11 @@ internal sealed class World
         Story.Tell($"{node} is switched off for good");
         node.IsRetired = true;
         PowerOff(node);
-        node.ExclusiveRings.ForEach(static ring => ring.HasLostMachine = true);
+        foreach (Ring ring in Cluster.Rings.Where(ring => ring.Members.Has(node.Id)))
+        {
+            ring.Retired += NodeSet.Of(node.Id);
+        }
+
         Cluster.Nodes = [.. Cluster.Nodes.Where(one => one != node)];
     }
 
