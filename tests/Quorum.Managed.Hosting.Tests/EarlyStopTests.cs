@@ -5,14 +5,15 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>
-/// A service whose node is cut off must have its whole grace before others may act. The clock moves to that moment and
-/// no further.
+/// A service whose node is cut off must have its whole grace before others may act. The clock stops just before that
+/// moment, and then moves to it and no further.
 /// </summary>
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
 public sealed class EarlyStopTests
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
 
     private readonly SuspendableTimeProvider _time = new();
     private readonly TaskCompletionSource<CancellationToken> _started =
@@ -50,9 +51,14 @@ public sealed class EarlyStopTests
         await job.StartAsync(CancellationToken.None);
         CancellationToken lost = await Wait.ForAsync(_started.Task);
         cutOff();
-        _time.Advance(Lease - Grace);
         try
         {
+            // Another thread cancels the work, so only the timer shows at once that this has not begun.
+            _time.Jump(Lease - Grace - Instant);
+            _time.Advance(TimeSpan.Zero);
+            Assert.That(_time.IsArmed(Instant, Instant) && !lost.IsCancellationRequested, "It is cancelled too early.");
+
+            _time.Advance(Instant);
             await Wait.UntilAsync(() => lost.IsCancellationRequested, "the cancellation");
         }
         finally

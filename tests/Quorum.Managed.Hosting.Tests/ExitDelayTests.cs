@@ -21,7 +21,7 @@ public sealed class ExitDelayTests
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     [Test]
-    public async Task Process_is_ended_one_ExitDelay_after_its_work_is_too_late([Values("loss", "stop")] string ending)
+    public async Task Process_is_ended_within_ExitDelay_if_its_work_is_too_late([Values("loss", "stop")] string ending)
     {
         await using NodeProcess program =
             NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, ending], [], keepOutput: true);

@@ -17,14 +17,9 @@ public sealed class TableSampleTests : CorosyncFixture
         await using NodeProcess second = Start(cluster, 2);
         for (int row = 0; row < Rows; row++)
         {
-            string answer;
-            do
-            {
-                // Without a majority at first.
-                await first.WriteLineAsync($"{row}={new string((char)('a' + (row % 26)), RowLength)}");
-                answer = (await first.ReadLineAsync(Wait.Bound))!;
-            }
-            while (answer != "written" && await Wait.BeforeAskingAgainAsync());
+            // Without a majority at first.
+            string line = $"{row}={new string((char)('a' + (row % 26)), RowLength)}";
+            await AskUntilAsync(first, line, static answer => answer == "written");
         }
 
         await first.WriteLineAsync("");
@@ -32,14 +27,7 @@ public sealed class TableSampleTests : CorosyncFixture
         Assert.That(table, Has.Length.GreaterThan(Rows * RowLength));
 
         await using NodeProcess late = Start(cluster, 3);
-        string copy;
-        do
-        {
-            await late.WriteLineAsync("");
-            copy = (await late.ReadLineAsync(Wait.Bound))!;
-        }
-        while (copy.Length == 0 && await Wait.BeforeAskingAgainAsync());
-
+        string copy = await AskUntilAsync(late, "", static answer => answer.Length > 0);
         Assert.That(copy == table, "The copy differs.");
     }
 
@@ -55,6 +43,23 @@ public sealed class TableSampleTests : CorosyncFixture
         CommandResult end = await table.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
         Assert.That(end.Error, Does.Contain("daemon"));
+    }
+
+    private static async Task<string> AskUntilAsync(NodeProcess table, string line, Predicate<string> isWanted)
+    {
+        using CancellationTokenSource limit = new(Wait.Bound);
+        while (true)
+        {
+            await table.WriteLineAsync(line);
+            string answer = await table.ReadLineAsync(Wait.Bound) ?? throw new EndOfStreamException(table.Error);
+            if (isWanted(answer))
+            {
+                return answer;
+            }
+
+            Assert.That(limit.IsCancellationRequested, Is.False, $"The program still answers '{answer}'.");
+            await Wait.BeforeAskingAgainAsync();
+        }
     }
 
     private static NodeProcess Start(CorosyncCluster cluster, int node) =>

@@ -23,9 +23,11 @@ internal sealed class WakeUpAsker : IAsyncDisposable
     {
         string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         WakeUpAsker asker = new(node.Start("dotnet", program, "asker"), starves);
+        using CancellationTokenSource limit = new(Wait.Bound);
         while ((await asker.TakeAsync()).Count == 0)
         {
             // It answers at once. The node is quorate, so the yes comes.
+            Assert.That(limit.IsCancellationRequested, Is.False, "The asker does not say yes.");
             await Wait.BeforeAskingAgainAsync();
         }
 

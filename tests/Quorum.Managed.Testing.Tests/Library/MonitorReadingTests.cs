@@ -48,8 +48,10 @@ public sealed class MonitorReadingTests : SimulatorFixture
         using DaemonRecords records = new(At(1), Wait.Bound, (options, map, token) => ++attempts == 1
             ? throw new QuorumConnectException(CorosyncError.TryAgain, Ipc.Errno.EAGAIN, Ipc.IpcStage.Connect, "No.")
             : CmapConnection.ConnectAsync(options, map, token));
-        while ((await Task.WhenAny(records.ReadStallAsync(default).AsTask())).Exception is not null)
+        using CancellationTokenSource limit = new(Wait.Bound);
+        while ((await Task.WhenAny(records.ReadStallAsync(default).AsTask())).Exception is { } error)
         {
+            Assert.That(limit.IsCancellationRequested, Is.False, error.Message);
             _ = await Wait.BeforeAskingAgainAsync();
         }
 

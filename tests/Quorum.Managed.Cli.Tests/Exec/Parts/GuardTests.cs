@@ -20,6 +20,7 @@ public sealed class GuardTests : ChildrenFixture
         ShorterRenewal,
         EndOfSuspension,
         SecondRun,
+        RunAfterSigkill,
     }
 
     private int Command => _child.Pid;
@@ -46,6 +47,12 @@ public sealed class GuardTests : ChildrenFixture
             case Way.SecondRun:
                 _guard.Handle(GuardMessage.Lose());
                 EndCommand();
+                Run(time);
+                break;
+            case Way.RunAfterSigkill:
+                _guard.Handle(GuardMessage.Lose());
+                PassTo(InHours(3).DeadAt);
+                ReapUntil(GuardWord.Gone);
                 Run(time);
                 break;
             default:
