@@ -1,5 +1,3 @@
-using Quorum.Managed.Ipc;
-
 namespace Quorum.Managed.Tests.Connections;
 
 public sealed class FailuresTests
@@ -8,10 +6,11 @@ public sealed class FailuresTests
     [Test]
     public void Timeouts_of_one_service_are_one_failure_whatever_became_of_their_requests()
     {
-        Assert.That(Failures.AreSame(TimedOut("quorum", true, 0), TimedOut("quorum", false, 2)));
-        Assert.That(Failures.AreSame(TimedOut("cmap", false, 2), TimedOut("quorum", false, 2)), Is.False);
+        const string NotSent = " The request was not sent; 2 other calls were waiting on this connection before it.";
+        Assert.That(Failures.AreSame(TimedOut("quorum", ""), TimedOut("quorum", NotSent)));
+        Assert.That(Failures.AreSame(TimedOut("cmap", NotSent), TimedOut("quorum", NotSent)), Is.False);
 
-        static IpcException TimedOut(string service, bool isSent, int callsAhead) =>
-            IpcErrors.RequestTimedOut(TimeSpan.FromSeconds(5), IpcAddress.Abstract(service), isSent, callsAhead);
+        static string TimedOut(string service, string request) =>
+            $"The daemon at abstract:{service} did not answer within 0.5 s.{request} It may be stopped.";
     }
 }
