@@ -17,7 +17,6 @@ public sealed class RepairedListTests(QuorumAssurance assurance) : IDisposable
     private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MonitorIdentity _identity = null!;
     private MonitorCore _core = null!;
-    private IMonitorConnection _connection = null!;
     private DaemonProbe _probe = null!;
 
     [SetUp]
@@ -26,8 +25,7 @@ public sealed class RepairedListTests(QuorumAssurance assurance) : IDisposable
         QuorumMonitorOptions options = new() { Assurance = assurance };
         _identity = MonitorIdentity.Take("repair");
         _core = new(options, _identity, _time, static _ => { });
-        _connection = await _daemon.ConnectAsync(options, _identity, _time, default);
-        _probe = new(_core, _connection);
+        _probe = new(_core, await _daemon.ConnectAsync(options, _identity, _time, default));
         _core.Connected(_time.Now(), null);
         List(4);
         Notify(true, LeaseScene.All);
@@ -36,9 +34,6 @@ public sealed class RepairedListTests(QuorumAssurance assurance) : IDisposable
         await first;
         Notify(false, Two);
     }
-
-    [TearDown]
-    public async Task EndAsync() => await _connection.DisposeAsync();
 
     public void Dispose()
     {
