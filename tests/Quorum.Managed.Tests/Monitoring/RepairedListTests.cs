@@ -64,10 +64,11 @@ public sealed class RepairedListTests(QuorumAssurance assurance) : IDisposable
         await ProbeAsync();
         Assert.That(_daemon.VoteReadings, Is.EqualTo(readings), "cmap's connection serves one reader at a time");
 
-        await EndReadingAsync();
-        Assert.That(_core.Current.IsQuorate, Is.False, "by the old list");
         Assert.That(_core.Facts.Plan.Within, Is.LessThan(_core.ProbeInterval));
-        await ProbeAsync();
+        bool wasQuorate = false;
+        _daemon.Reads = () => wasQuorate |= _core.Current.IsQuorate;
+        await EndReadingAsync();
+        Assert.That(wasQuorate, Is.False, "by the old list");
         Assert.That(_core.Current.FencingToken, Is.EqualTo(Ring.Sequence));
     }
 
