@@ -39,7 +39,7 @@ public sealed class UnreadSettingsTests
             Assert.That(services.GetRequiredService<QuorumMonitor>().Assurance, Is.EqualTo(QuorumAssurance.Live)));
         Assert.That(warnings, Is.EqualTo(
         [
-            "QuorumMonitorOptions is registered but has no effect: the host does not read it. "
+            "QuorumMonitorOptions is registered but has no effect, unless your own code reads it. "
             + "Call Configure<QuorumMonitorSettings>(...) instead.",
         ]));
     }
