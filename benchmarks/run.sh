@@ -3,13 +3,14 @@
 # artifacts/benchmarks/RESULTS.md and the figures of each pair. docs/benchmarks.md says what they mean.
 # Needs root, corosync and its libraries (tests/run.sh installs them), and a machine that does nothing else.
 #
-#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 14 minutes; --quick: fewer pairs
+#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 17 minutes; --quick: fewer pairs
 #   benchmarks/run.sh --page [--only TEXT]                        renews the pages' tables whose rows it has measured
 #   benchmarks/run.sh build                                       only builds what the whole run needs
 #   benchmarks/run.sh micro [arguments of BenchmarkDotNet]        the micro-benchmarks
 #   benchmarks/run.sh dry                                         everything once, to see that it still works; the
 #                                                                 figures have no meaning
 #
+# TEXT is a part of the measures' names, or several parts with commas between them.
 # DOTNET_BENCHMARKS_NO_BUILD=1 uses the last build. QUORUM_COMMAND names a quorum command to measure instead of the one
 # built here. The statically linked command and libquorum.so.5 need clang and lld, and are left out without them.
 set -euo pipefail

@@ -156,5 +156,6 @@ internal static class PairedCommand
         return failed;
     }
 
-    private static bool IsChosen(string name, string only) => name.Contains(only, StringComparison.OrdinalIgnoreCase);
+    private static bool IsChosen(string name, string only) =>
+        only.Split(',').Any(text => name.Contains(text, StringComparison.OrdinalIgnoreCase));
 }
