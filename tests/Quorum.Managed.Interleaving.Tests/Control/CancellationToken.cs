@@ -63,7 +63,7 @@ internal sealed class CancellationTokenSource
         while (Callbacks.Last is { } last)
         {
             Callbacks.RemoveLast();
-            Thread.Sleep(Schedule.Next(3));
+            Schedule.Pause(Schedule.Next(3));
             last.Value();
         }
     }

@@ -88,6 +88,10 @@ internal sealed class Schedule
         return condition();
     }
 
+    // The strand goes on after this time on the schedule's clock.
+    public static void Pause(int milliseconds) =>
+        _ = Until(static () => false, Stopwatch.After(TimeSpan.FromMilliseconds(milliseconds)));
+
     // Runs a callback as a strand when the time has come.
     public static void Set(Alarm alarm) => Current._alarms.Add(alarm);
 

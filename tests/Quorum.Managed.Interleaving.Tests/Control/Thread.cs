@@ -17,8 +17,7 @@ internal sealed class Thread(Action<object?> body)
 
     public string? Name { get; set; }
 
-    public static void Sleep(int milliseconds) =>
-        _ = Schedule.Until(static () => false, Stopwatch.After(TimeSpan.FromMilliseconds(milliseconds)));
+    public static void Sleep(int milliseconds) => Schedule.Pause(milliseconds);
 
     public static bool Yield()
     {

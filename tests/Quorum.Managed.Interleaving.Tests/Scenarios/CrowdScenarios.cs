@@ -34,7 +34,7 @@ internal sealed class CrowdScenarios
 
         void Call(byte id)
         {
-            Thread.Sleep(5 * id);
+            Schedule.Pause(5 * id);
             crowd.Call(id, Blocks(id));
             crowd.Call(id, Blocks(id));
         }
@@ -47,7 +47,7 @@ internal sealed class CrowdScenarios
         bool isServed = false;
         crowd.Run(seed, pause: 0, () => Loop(1, blocks: true), () => Loop(2, blocks: seed % 2 == 0), () =>
         {
-            Thread.Sleep(3);
+            Schedule.Pause(3);
             crowd.Call(3, blocks: seed % 4 < 2);
             isServed = true;
         });
@@ -112,7 +112,7 @@ internal sealed class CrowdScenarios
         CancellationTokenSource source = new();
         crowd.Run(seed, pause: 0, () => Call(1), () => Call(2), () => Call(3), () => Call(4), () =>
         {
-            Thread.Sleep(Schedule.Next(4));
+            Schedule.Pause(Schedule.Next(4));
             source.Cancel();
         });
 
@@ -157,7 +157,7 @@ internal sealed class CrowdScenarios
             ValueTask<int>[] open =
                 [.. Enumerable.Range(0, 4).Select(_ => crowd.Start(1, TimeSpan.FromSeconds(1), default))];
             crowd._lifetime.Dispose();
-            Thread.Sleep(2000);
+            Schedule.Pause(2000);
             Schedule.Current.IsPoolBusy = false;
             Expect.That(open.All(static call => Failure(call) is ObjectDisposedException), "a call has another end");
         });
@@ -200,7 +200,7 @@ internal sealed class CrowdScenarios
         {
             foreach (int answer in Enumerable.Range(0, answers))
             {
-                Thread.Sleep(300);
+                Schedule.Pause(300);
                 crowd._transport.Answer(() => crowd._transport.Answered == answer);
             }
         });
@@ -241,7 +241,7 @@ internal sealed class CrowdScenarios
 
         void Answer()
         {
-            Thread.Sleep(pause);
+            Schedule.Pause(pause);
             _transport.Answer(() => _callers > 0);
         }
     }
