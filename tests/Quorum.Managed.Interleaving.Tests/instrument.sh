@@ -65,7 +65,9 @@ copy Requests Unfair Turn 'first.Value.EndOfOvertaking.IsPast' 'first.Value.EndO
 # A waiter that has found the turn taken is not woken again.
 copy Requests Unwoken Turn 'waiter.IsWoken = false;' ''
 # A waiter that is no longer woken does not poll.
-copy Requests Unpolled Turn 'waiter.Polls \? PollingPause : ' ''
+copy Requests Unpolled Turn 'polls \? PollingPause : ' ''
+# A waiter decides whether it polls after it has released the lock.
+copy Requests LatePoll Turn 'polls \?' 'polls \&\& waiter.Polls ?'
 # A waiter that gives up does not wake the next one.
 copy Requests KeptSignal Turn '(_unused\);\s+next = )ChooseWaiterToWake\(\)' '\1null'
 # An interrupt ends a hand-over.

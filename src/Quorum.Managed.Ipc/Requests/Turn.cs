@@ -95,9 +95,10 @@ internal sealed class Turn
     private bool Wait(LinkedListNode<Waiter> place, Deadline deadline)
     {
         Waiter waiter = place.Value;
+        bool polls = false;
         while (!deadline.IsPast)
         {
-            _ = waiter.Signal.WaitOne(waiter.Polls ? PollingPause : deadline.PollSlice);
+            _ = waiter.Signal.WaitOne(polls ? PollingPause : deadline.PollSlice);
             using (Uninterrupted.Enter(_lock))
             {
                 if (TryTake(place))
@@ -107,6 +108,10 @@ internal sealed class Turn
 
                 waiter.IsWoken = false;
                 waiter.VainWakeUps++;
+
+                // Decide this under the lock. Otherwise Exit could rely on a poll, and this thread could then find
+                // that the time for polling is over, and sleep.
+                polls = waiter.Polls;
             }
         }
 

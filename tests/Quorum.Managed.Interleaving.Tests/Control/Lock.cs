@@ -24,6 +24,6 @@ internal sealed class Lock
         Schedule.Point();
         Expect.That(_owner == Schedule.Me, "the lock is another strand's");
         _owner = --_depth == 0 ? null : _owner;
-        Schedule.Point();
+        Schedule.PointOrHoldUp();
     }
 }

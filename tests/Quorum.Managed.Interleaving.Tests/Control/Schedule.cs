@@ -43,6 +43,9 @@ internal sealed class Schedule
     // A wait for a signal that would time out is ended by Thread.Interrupt instead.
     public bool InterruptsWaiters { get; set; }
 
+    // Whether a thread can lose its processor for many milliseconds when it has released a Lock.
+    public bool HoldsThreadsUp { get; set; }
+
     public int ClockReadings { get; set; }
 
     public int Cost => _steps + ClockReadings;
@@ -77,6 +80,15 @@ internal sealed class Schedule
         if (_strand is { } strand)
         {
             strand.Schedule.Switch(strand, static () => true, null);
+        }
+    }
+
+    public static void PointOrHoldUp()
+    {
+        Point();
+        if (_strand is { Schedule.HoldsThreadsUp: true } && Next(16) == 0)
+        {
+            Pause(Next(30));
         }
     }
 

@@ -62,6 +62,27 @@ internal sealed class CrowdScenarios
         }
     }
 
+    // Threads take the turn again and again, and are held up at any moment, such as between a look at the turn and the
+    // next sleep. None sleeps on while the turn is kept free for it.
+    public static void HeldUp(int seed)
+    {
+        Turn turn = new();
+        int holders = 0;
+        Schedule.Run(seed, Loop, Loop, Loop);
+
+        void Loop()
+        {
+            Schedule.Current.HoldsThreadsUp = true;
+            for (int i = 0; i < 20; i++)
+            {
+                Expect.That(turn.TryEnter(Deadline.Never) && ++holders == 1, "two threads hold the turn");
+                Schedule.Pause(1);
+                holders--;
+                turn.Exit();
+            }
+        }
+    }
+
     // A thread is interrupted at any moment of its calls. The others get their answers, and the interrupt is not lost.
     public static void Interrupted(int seed)
     {
@@ -78,6 +99,7 @@ internal sealed class CrowdScenarios
 
         void Suffer()
         {
+            Schedule.Current.HoldsThreadsUp = seed % 3 == 0;
             victim = Interrupts.OfThisStrand;
             try
             {
@@ -118,6 +140,7 @@ internal sealed class CrowdScenarios
 
         void Call(byte id)
         {
+            Schedule.Current.HoldsThreadsUp = seed % 2 == 0;
             _ = Failure(crowd.Start(id, TimeSpan.FromMilliseconds(2 + Schedule.Next(8)), source.Token));
             crowd.Call(id, blocks: false);
         }
