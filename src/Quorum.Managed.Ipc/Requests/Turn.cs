@@ -16,7 +16,8 @@ internal sealed class Turn
     private const int MostVainWakeUps = 4;
     private static readonly TimeSpan PollingPause = TimeSpan.FromMilliseconds(1);
 
-    private static readonly TimeSpan OvertakingTime = TimeSpan.FromMilliseconds(20);
+    // A shorter time costs calls a second, because the threads then change more often.
+    private static readonly TimeSpan OvertakingTime = TimeSpan.FromMilliseconds(50);
 
     // Most turns end within this time, and a sleep would take longer.
     private static readonly TimeSpan SpinningTime = TimeSpan.FromMicroseconds(50);

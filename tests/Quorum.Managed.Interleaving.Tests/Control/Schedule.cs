@@ -88,7 +88,7 @@ internal sealed class Schedule
         Point();
         if (_strand is { Schedule.HoldsThreadsUp: true } && Next(16) == 0)
         {
-            Pause(Next(30));
+            Pause(Next(60));
         }
     }
 
