@@ -117,7 +117,7 @@ internal sealed class Schedule
 
     private void Execute(Strand strand, Action body)
     {
-        strand.Turn.Wait();
+        strand.Turn.WaitOne();
         _strand = strand;
         try
         {
@@ -136,6 +136,7 @@ internal sealed class Schedule
         }
 
         _strands.Remove(strand);
+        strand.Turn.Dispose();
         HandOver();
     }
 
@@ -144,7 +145,7 @@ internal sealed class Schedule
         strand.Condition = condition;
         strand.Limit = limit;
         HandOver();
-        strand.Turn.Wait();
+        strand.Turn.WaitOne();
         if (_failure is not null)
         {
             throw new EndedException();
@@ -212,12 +213,13 @@ internal sealed class Schedule
         _alarms.RemoveAll(static alarm => alarm.Due == long.MaxValue);
     }
 
-    [SuppressMessage("Design", "CA1001", Justification = "As above.")]
+    [SuppressMessage("Design", "CA1001", Justification = "Execute disposes the semaphore.")]
     private sealed class Strand(Schedule schedule)
     {
         public Schedule Schedule { get; } = schedule;
 
-        public SemaphoreSlim Turn { get; } = new(0);
+        // A SemaphoreSlim yields many times before it sleeps, and on a busy machine each yield takes milliseconds.
+        public Semaphore Turn { get; } = new(0, 1);
 
         public Func<bool> Condition { get; set; } = static () => true;
 
