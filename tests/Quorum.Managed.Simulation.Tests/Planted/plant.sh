@@ -32,6 +32,10 @@ for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs "${exec_files[@]}"; do
     paths[${name##*/}]=$name
 done
 
+# The simulated programs make only a few calls at once, and must still reach the queue that many calls share.
+name=${paths[LossThreads.cs]}
+texts[$name]=${texts[$name]/FewCalls = 16/FewCalls = 1}
+
 all='' applied='' missing='' missed='' fault='' name='' old=''
 while IFS= read -r line; do
     case $line in

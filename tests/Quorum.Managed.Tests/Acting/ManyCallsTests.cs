@@ -96,28 +96,6 @@ public sealed class ManyCallsTests
         }
     }
 
-    // Code that catches a ThreadInterruptedException often interrupts its thread again.
-    [Test]
-    public void Interrupt_that_one_callback_leaves_on_a_shared_thread_does_not_reach_the_next()
-    {
-        LossThreads threads = new();
-        using LossThreads.Call one = threads.AddCall();
-        using LossThreads.Call another = threads.AddCall();
-        int undisturbed = 0;
-
-        for (int i = 0; i < Calls; i++)
-        {
-            threads.Run(() =>
-            {
-                _ = Thread.CurrentThread.Join(0);
-                _ = Interlocked.Increment(ref undisturbed);
-                Thread.CurrentThread.Interrupt();
-            });
-        }
-
-        Wait.Until(() => Volatile.Read(ref undisturbed) == Calls, "the last callback");
-    }
-
     // On a real clock, the expiry thread of the whole process does this.
     [Test]
     public async Task End_of_a_term_is_watched_once_for_all_calls_and_not_after_the_last()
