@@ -20,6 +20,9 @@ internal sealed class SimulatorServer : IAsyncDisposable
 
     // Each action removes a file or a directory that a killed node has left behind.
     private readonly List<Action> _removals = [];
+
+    // Each kill leaves the same sockets behind, so one removal for each is enough.
+    private readonly HashSet<string> _abandonedSockets = new(StringComparer.Ordinal);
     private long _connectionId;
     private bool _isFlushing;
     private bool _isDisposed;
@@ -139,7 +142,7 @@ internal sealed class SimulatorServer : IAsyncDisposable
         foreach (Listener listener in _listeners)
         {
             listener.Close(orderly);
-            if (!orderly)
+            if (!orderly && _abandonedSockets.Add(listener.Address.Value))
             {
                 RemoveLater(listener.RemoveFile);
             }
@@ -188,6 +191,7 @@ internal sealed class SimulatorServer : IAsyncDisposable
         await _stopping.CancelAsync().ConfigureAwait(false);
         await disconnected.ConfigureAwait(false);
         _removals.ForEach(static removal => removal());
+        _removals.Clear();
         _stopping.Dispose();
     }
 

@@ -49,6 +49,22 @@ public sealed class SoakTests
         Assert.That(more, Is.LessThan(4 << 20));
     }
 
+    [Test]
+    public async Task Simulator_does_not_grow_with_each_kill()
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(1) });
+        long memory = GC.GetTotalMemory(forceFullCollection: true);
+
+        for (int kill = 0; kill < 3000; kill++)
+        {
+            simulator.Cluster.Kill(1);
+            simulator.Cluster.Restart(1);
+        }
+
+        await Wait.UntilAsync(
+            () => GC.GetTotalMemory(forceFullCollection: true) - memory < 4 << 20, "the release of the closed sockets");
+    }
+
     private static async Task<(int Calls, int Ended)> RunAsync(
         IpcConnectionType transport, int cycles, Random random)
     {
