@@ -41,7 +41,8 @@ public sealed class DaemonRecordsTests
         {
             attempts++;
             return new(connected.Task);
-        });
+        })
+        { Time = new SuspendableTimeProvider() };
         for (int i = 0; i < 3; i++)
         {
             Assert.That(
@@ -53,6 +54,35 @@ public sealed class DaemonRecordsTests
         await Task.Run(() => connected.SetException(Failure(Errno.EACCES)));
         Assert.That(await records.ReadStallAsync(CancellationToken.None), Is.Null);
         Assert.That(attempts, Is.EqualTo(1));
+    }
+
+    // Otherwise work that starts after an outage lacks its fencing token, although cmap has long been well again.
+    [Test]
+    public async Task A_refusal_that_is_read_late_does_not_last_longer([Values] bool isReadMeanwhile)
+    {
+        SuspendableTimeProvider time = new();
+        TaskCompletionSource<CmapConnection> first = new();
+        int attempts = 0;
+        using DaemonRecords records = new(
+            new(),
+            TimeSpan.FromMilliseconds(1),
+            (_, _, _) => ++attempts == 1 ? new(first.Task) : throw Failure(Errno.EACCES))
+        { Time = time };
+        await Assert.ThatAsync(ReadAsync, Throws.InstanceOf<QuorumException>());
+        await Task.Run(() => first.SetException(Failure(Errno.EACCES)));
+        time.Advance(TimeSpan.FromSeconds(4));
+        if (isReadMeanwhile)
+        {
+            await ReadAsync();
+        }
+
+        Assert.That(attempts, Is.EqualTo(1));
+        time.Advance(TimeSpan.FromSeconds(2));
+        await ReadAsync();
+
+        Assert.That(attempts, Is.EqualTo(2));
+
+        Task ReadAsync() => records.ReadConfigurationAsync(onlyTiming: false, CancellationToken.None).AsTask();
     }
 
     // To reach the limit, the readings would have to take minutes.
