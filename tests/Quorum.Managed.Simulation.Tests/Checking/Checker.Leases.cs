@@ -127,9 +127,8 @@ internal sealed partial class Checker
             }
 
             NoteOverlooked(lease, other);
-            TimeSpan longest = (other.Consensus < known ? other.Consensus : known) - LeaseMargin;
             Require(
-                other.WholeAt + longest < Now || MayOverlook(lease, other),
+                other.LeasesEndAt(known) - LeaseMargin < Now || MayOverlook(lease, other),
                 $"{lease.Process} has a lease with {lease.Members}, while others can still have one from {other}");
         }
     }

@@ -279,7 +279,7 @@ internal sealed partial class Checker
 
         return process.RaisedLeader is not { } known || known.NodeId.Value != leader.Node.Id
                 || known.IsThisNode != (leader.Node == process.Node) || known.Value != leader.ElectionOptions!.Value
-                || known.Source != _lastTerm?.Source || known.NodeName != Configuration.NameOf(leader.Node.Id)
+                || known.Source != _lastTerm?.Source || !HasRightName(known, process.Node)
             ? " does not know who leads"
             : _lastTerm is (_, var token, LeaderSource.Election)
                 && Math.Max(process.ElectionClient.TokenHeard, process.TokenInFile) > token
@@ -288,4 +288,9 @@ internal sealed partial class Checker
             : (process.Error ?? process.ReadError) is { } error ? $" has an old error: {error.Message}"
             : null;
     }
+
+    // A node that has refused a reload can have a list without the leader.
+    private static bool HasRightName(LeaderInfo leader, Node observer) => leader.NodeName is { } name
+        ? name == Configuration.NameOf((int)leader.NodeId.Value)
+        : observer.Daemon is { HasRefused: true };
 }

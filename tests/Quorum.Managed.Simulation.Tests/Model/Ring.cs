@@ -6,6 +6,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class Ring(ulong sequence, NodeSet members)
 {
     private readonly Moment[] _passedAt = new Moment[10];
+    private readonly Dictionary<TimeSpan, Moment> _lastPassByConsensus = [];
     private Moment _lastPassAt;
     private Moment _gapEndedAt;
 
@@ -53,10 +54,17 @@ internal sealed class Ring(ulong sequence, NodeSet members)
     public Moment LastGapAt(Timing timing) =>
         Scheduler.Now - _lastPassAt > timing.Hold * 1.05 ? Scheduler.Now : _gapEndedAt;
 
+    // The latest end of its leases without their margin, if none is longer than this. Each consensus timeout counts
+    // only from the last round under it.
+    public Moment LeasesEndAt(TimeSpan longest) => _lastPassByConsensus
+        .Select(pass => Moment.Earlier(pass.Value, WholeAt) + (pass.Key < longest ? pass.Key : longest))
+        .Aggregate(WholeAt, static (latest, end) => Moment.Later(latest, end));
+
     public void NotePassed(Node node)
     {
         (_gapEndedAt, _lastPassAt) = (LastGapAt(node.Timing), Scheduler.Now);
         _passedAt[node.Id] = Scheduler.Now;
+        _lastPassByConsensus[node.Timing.Consensus] = Scheduler.Now;
         WholeAt = _passedAt[members.After(node.Id)];
         Consensus = node.Timing.Consensus > Consensus ? node.Timing.Consensus : Consensus;
     }
