@@ -28,6 +28,7 @@ copy() { # GROUP NAME [FILE FROM TO]    FROM and TO are for sed
             sed -E -e "s/^namespace .*;/namespace Quorum.Managed.Ipc.Interleavings.$group.$name;/" \
                 -e 's/lock \((\w+)\)$/using (Exclusive.Enter(\1))/' \
                 -e 's/FewCalls = [0-9]+/FewCalls = 1/' \
+                -e 's/_ = Task\.Run\((\w+)\)/ThreadPool.RunTask(\1)/' \
                 -e 's/PublishedSnapshot last = _published;/&Schedule.Point();/' \
                 -e 's/RunContinuationsAsynchronously = true/RunContinuationsAsynchronously = false/' "$file" |
                 if [[ ${3-} == "$base" ]]; then sed -zE "s~$4~$5~"; else cat; fi

@@ -13,6 +13,21 @@ internal static class ThreadPool
         return true;
     }
 
+    // Task.Run. It throws if the pool cannot start a thread, even if another thread has taken the task by then.
+    public static void RunTask(Action action)
+    {
+        bool fails = Schedule.Current.LacksThreads && Schedule.Next(2) == 0;
+        if (!fails || Schedule.Next(2) == 0)
+        {
+            Schedule.Start(() => Run(action));
+        }
+
+        if (fails)
+        {
+            throw new TaskSchedulerException();
+        }
+    }
+
     public static void Run(Action action)
     {
         Schedule schedule = Schedule.Current;

@@ -39,6 +39,22 @@ internal static class LossScenarios
         }
     }
 
+    // A step rings the alarms, or lets a call return.
+    public static void StepsWithoutThreads(int seed)
+    {
+        LossThreads threads = new();
+        int[] runs = new int[3];
+        Schedule.Run(seed, () => Run(0), () => Run(1), () => Run(2));
+        Expect.That(runs is [1, 1, 1], "a step was lost, or ran twice");
+
+        void Run(int step)
+        {
+            Schedule.Current.LacksThreads = true;
+            using LossThreads.Call call = threads.AddCall();
+            threads.Run(() => runs[step]++);
+        }
+    }
+
     // Alarms come and go at the same time. Each must ring at its own moment.
     public static void Alarms(int seed)
     {
