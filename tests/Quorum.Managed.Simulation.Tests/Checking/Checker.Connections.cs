@@ -8,7 +8,7 @@ internal sealed partial class Checker
     private static readonly TimeSpan ElectionPause = TimeSpan.FromSeconds(1);
 
     // The longest pause is 5 s, and is shortened at random by up to a half.
-    public void Denied(Client client, Service service)
+    public void Denied(Client client, Service service, Moment askedAt)
     {
         UserProcess process = client.Process;
 
@@ -29,7 +29,9 @@ internal sealed partial class Checker
         Require(
             !isAlone || !(Now - last < LastPause * 0.45) || client.Tracker?.TrackedAt > last,
             $"{process} asks for {service} again, {Now - last} after corosync has denied it");
-        client.Denials[service] = Now;
+
+        // A monitor counts cmap's pause from its attempt, which a stalled daemon denies only much later.
+        client.Denials[service] = service == Service.Cmap && !client.IsElection ? askedAt : Now;
         client.IsConnecting &= service != Service.Quorum;
         client.TriedAt = service == Service.Quorum ? Now + LastPause : client.TriedAt;
     }

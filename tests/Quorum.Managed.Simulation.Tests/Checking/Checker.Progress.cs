@@ -289,8 +289,8 @@ internal sealed partial class Checker
             : null;
     }
 
-    // A node that has refused a reload can have a list without the leader.
+    // A node that has refused or missed a reload can have a list without the leader.
     private static bool HasRightName(LeaderInfo leader, Node observer) => leader.NodeName is { } name
         ? name == Configuration.NameOf((int)leader.NodeId.Value)
-        : observer.Daemon is { HasRefused: true };
+        : observer.Daemon is { HasRefused: true } || !observer.Configuration.All.Has((int)leader.NodeId.Value);
 }

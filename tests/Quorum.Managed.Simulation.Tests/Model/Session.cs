@@ -79,6 +79,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         IpcAddress address = IpcAddress.Abstract($"process-{client.Process.Number}");
         Service service = Enum.Parse<Service>(Path.GetFileName(options.Addresses[0].Value), ignoreCase: true);
         client.IsConnecting |= service == Service.Quorum;
+        Moment askedAt = Scheduler.Now;
         do
         {
             TimeSpan time = Chance.Milliseconds(1, node.Daemon is { Runs: false } ? 50 : 8);
@@ -92,7 +93,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
             if (node.Daemon.Runs && node.Daemon.Has(Symptom.Denies, service, null))
             {
-                client.Process.World.Checker.Denied(client, service);
+                client.Process.World.Checker.Denied(client, service, askedAt);
                 throw ConnectErrors.Refused(address, Errno.EACCES);
             }
 
