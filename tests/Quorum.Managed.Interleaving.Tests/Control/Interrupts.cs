@@ -22,7 +22,4 @@ internal sealed class Interrupts
     }
 
     public void Interrupt() => IsPending = true;
-
-    // A strand that joins itself only learns whether it was interrupted.
-    public bool Join(int _) => IsPending && WaitUntil(static () => false, null);
 }

@@ -15,11 +15,13 @@ public sealed class LossThreadsTests
     [Test]
     public void Interrupt_that_a_callback_leaves_does_not_reach_the_next()
     {
-        Exception?[] found = Stop(ManyCalls, static () =>
+        using ManualResetEvent idle = new(initialState: false);
+
+        Exception?[] found = Stop(ManyCalls, () =>
         {
             try
             {
-                _ = Thread.CurrentThread.Join(0);
+                _ = idle.WaitOne(0);
                 Thread.CurrentThread.Interrupt();
                 return null;
             }
