@@ -56,7 +56,8 @@ public sealed class EarlyStopTests
             // Another thread cancels the work, so only the timer shows at once that this has not begun.
             _time.Jump(Lease - Grace - Instant);
             _time.Advance(TimeSpan.Zero);
-            Assert.That(_time.IsArmed(Instant, Instant) && !lost.IsCancellationRequested, "It is cancelled too early.");
+            await Wait.UntilAsync(() => _time.IsArmed(Instant, Instant) || lost.IsCancellationRequested, "the timer");
+            Assert.That(lost.IsCancellationRequested, Is.False, "It is cancelled too early.");
 
             _time.Advance(Instant);
             await Wait.UntilAsync(() => lost.IsCancellationRequested, "the cancellation");

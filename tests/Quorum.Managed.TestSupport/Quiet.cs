@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Quorum.Managed.TestSupport;
 
 /// <summary>
@@ -8,6 +10,14 @@ public static class Quiet
 {
     private static readonly ManualResetEventSlim Never = new();
 
-    /// <summary>Blocks this thread. Allocates nothing from the second call on.</summary>
-    public static void For(TimeSpan time) => Never.Wait(time);
+    /// <summary>Blocks this thread for at least this time. Allocates nothing from the second call on.</summary>
+    public static void For(TimeSpan time)
+    {
+        // The event counts with a coarser clock than a request's limit, and often returns some milliseconds early.
+        long start = Stopwatch.GetTimestamp();
+        while (time - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } left)
+        {
+            _ = Never.Wait((int)Math.Ceiling(left.TotalMilliseconds));
+        }
+    }
 }
