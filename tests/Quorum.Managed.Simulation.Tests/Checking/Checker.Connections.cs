@@ -26,12 +26,13 @@ internal sealed partial class Checker
             client.IsElection && client.Denials.Count > 0 ? client.Denials.Values.MaxBy(static at => at.Ticks)
             : client.Denials.TryGetValue(service, out Moment before) ? before
             : null;
-        Require(
-            !isAlone || !(Now - last < LastPause * 0.45) || client.Tracker?.TrackedAt > last,
-            $"{process} asks for {service} again, {Now - last} after corosync has denied it");
 
         // A monitor counts cmap's pause from its attempt, which a stalled daemon denies only much later.
-        client.Denials[service] = service == Service.Cmap && !client.IsElection ? askedAt : Now;
+        Moment attempt = service == Service.Cmap && !client.IsElection ? askedAt : Now;
+        Require(
+            !isAlone || !(attempt - last < LastPause * 0.45) || client.Tracker?.TrackedAt > last,
+            $"{process} asks for {service} again, {attempt - last} after an attempt that corosync has denied");
+        client.Denials[service] = attempt;
         client.IsConnecting &= service != Service.Quorum;
         client.TriedAt = service == Service.Quorum ? Now + LastPause : client.TriedAt;
     }

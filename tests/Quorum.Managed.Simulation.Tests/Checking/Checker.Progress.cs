@@ -290,7 +290,10 @@ internal sealed partial class Checker
     }
 
     // A node that has refused or missed a reload can have a list without the leader.
-    private static bool HasRightName(LeaderInfo leader, Node observer) => leader.NodeName is { } name
-        ? name == Configuration.NameOf((int)leader.NodeId.Value)
-        : observer.Daemon is { HasRefused: true } || !observer.Configuration.All.Has((int)leader.NodeId.Value);
+    private static bool HasRightName(LeaderInfo leader, Node observer)
+    {
+        string name = Configuration.NameOf((int)leader.NodeId.Value);
+        return leader.NodeName == name
+            || (leader.NodeName is null && !observer.Daemon!.Keys.ContainsValue(CmapValue.Of(name)));
+    }
 }
