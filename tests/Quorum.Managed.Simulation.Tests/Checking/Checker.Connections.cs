@@ -28,9 +28,12 @@ internal sealed partial class Checker
             : null;
 
         // A monitor counts cmap's pause from its attempt, which a stalled daemon denies only much later.
-        Moment attempt = service == Service.Cmap && !client.IsElection ? askedAt : Now;
+        // The process can also have stood still between reading the clock and making that attempt.
+        bool countsFromAttempt = service == Service.Cmap && !client.IsElection;
+        Moment attempt = countsFromAttempt ? askedAt : Now;
+        bool wasHeldUp = countsFromAttempt && last >= process.StoodStillAt && last < process.StoodStillAt + Slack;
         Require(
-            !isAlone || !(attempt - last < LastPause * 0.45) || client.Tracker?.TrackedAt > last,
+            !isAlone || wasHeldUp || !(attempt - last < LastPause * 0.45) || client.Tracker?.TrackedAt > last,
             $"{process} asks for {service} again, {attempt - last} after an attempt that corosync has denied");
         client.Denials[service] = attempt;
         client.IsConnecting &= service != Service.Quorum;
