@@ -61,8 +61,9 @@ public abstract class MonitorFixture
 
     private protected async Task MakeQuorateAsync()
     {
-        Monitor.Start();
+        // In this order the monitor sets its timer only after its yes. Tests take that timer as the sign that it rests.
         Daemon.Say(true, Ring, All);
+        Monitor.Start();
         await WaitAsync(snapshot => snapshot.IsQuorate);
     }
 

@@ -10,8 +10,8 @@ public sealed class MonitorLookTests : MonitorFixture
     [Test]
     public async Task Short_staleness_still_allows_a_yes()
     {
-        Monitor.Start();
         Daemon.Say(true, Ring, All);
+        Monitor.Start();
         await Wait.UntilAsync(
             () => Time.IsArmed(GapJudge.RecordingTime, GapJudge.RecordingTime), "the wait for the record");
         Time.Advance(GapJudge.RecordingTime);
