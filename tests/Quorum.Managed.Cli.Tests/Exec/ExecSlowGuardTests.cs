@@ -5,10 +5,12 @@ namespace Quorum.Managed.Cli.Tests;
 // ptrace stands in for an overloaded machine: it holds the guard, and SIGCONT does not end that.
 public sealed class ExecSlowGuardTests : ExecFixture
 {
+    // PTRACE_ATTACH would send SIGSTOP, which a SIGCONT from exec discards if the guard has not run in between.
     private const string Hold = """
         import ctypes, os, sys
-        attach, all_children, guard = 16, 0x40000000, int(sys.argv[1])
-        assert ctypes.CDLL(None).ptrace(attach, guard, 0, 0) == 0
+        seize, interrupt, all_children, guard = 0x4206, 0x4207, 0x40000000, int(sys.argv[1])
+        assert ctypes.CDLL(None).ptrace(seize, guard, 0, 0) == 0
+        assert ctypes.CDLL(None).ptrace(interrupt, guard, 0, 0) == 0
         os.waitpid(guard, all_children)
         print("held", flush=True)
         sys.stdin.read()
