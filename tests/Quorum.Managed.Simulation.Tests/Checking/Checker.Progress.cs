@@ -21,7 +21,7 @@ internal sealed partial class Checker
     private static readonly TimeSpan NextHeartbeat = TimeSpan.FromSeconds(1.3);
 
     private Moment _changedAt;
-    private (Node? Leaving, Moment Until)? _noPause;
+    private (Node? Leaving, Moment Until, HashSet<UserProcess> Excused)? _noPause;
     private (Moment ConnectedBy, Moment Until)? _noWait;
     private (UserProcess From, Moment By, string After)? _takeover;
 
@@ -36,7 +36,7 @@ internal sealed partial class Checker
         _takeover = (from, Now + within, after);
 
     // docs/guarantees.md: "A clean shutdown causes none."
-    public void ExpectNoPause(Node? leaving, TimeSpan time) => _noPause = (leaving, Now + time);
+    public void ExpectNoPause(Node? leaving, TimeSpan time) => _noPause = (leaving, Now + time, []);
 
     // docs/guarantees.md: when a node dies, the others pause only until the new ring. Its return costs no time.
     public void ExpectNoWait(TimeSpan time) => _noWait = (Now, Now + time);
@@ -115,8 +115,9 @@ internal sealed partial class Checker
             && (client.Published is null || Now - client.Steady?.Since > renewal);
     }
 
-    private bool MayPause(Client client) => client != _keepsTerm
-        && !IsCalm(client) && !(_noPause?.Until > Now && _noPause.Value.Leaving != client.Process.Node);
+    private bool MayPause(Client client) => client != _keepsTerm && !IsCalm(client)
+        && (_noPause is not var (leaving, until, excused) || until <= Now || leaving == client.Process.Node
+            || excused.Contains(client.Process));
 
     // docs/timing.md: "The first lease comes about 3 s after connecting, later if nodes are missing".
     private void CheckPace(Client client)
