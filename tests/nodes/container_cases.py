@@ -68,6 +68,7 @@ class Container(Program):
         file = self.files / "service.sh"
         change = "((EUID)) || exec setpriv --reuid 999 --regid 999 --clear-groups /service.sh"
         file.write_text(file.read_text().replace("\n", f"\n{change}\n", 1))
+        file.chmod(0o755)  # In a private clone, only its owner can read the sample.
         return self
 
     def make_image(self, kind, variant="elected"):

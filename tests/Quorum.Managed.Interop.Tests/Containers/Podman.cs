@@ -136,10 +136,12 @@ internal sealed class Podman : IAsyncDisposable
     private async Task BuildAsync(string file)
     {
         // A node with socket files has a /tmp of its own, where the checkout may be. It sees /var/tmp.
-        string context = Directory.CreateDirectory(Path.Combine(_store, "context")).FullName;
+        string context = await CopyAsync(
+            "context",
+            "install -D \"$1\" \"$0/quorum\" && cp \"$2\" \"$0\"",
+            file,
+            Path.Combine(Repository.Root, "deploy", "Containerfile"));
         string recipe = Path.Combine(context, "Containerfile");
-        File.Copy(file, Path.Combine(context, "quorum"));
-        File.Copy(Path.Combine(Repository.Root, "deploy", "Containerfile"), recipe);
         await ExpectAsync("build", "--format", "docker", "-t", Image, "-f", recipe, context);
     }
 
