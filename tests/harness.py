@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-FORMER = 'f78db276'  # 0.9.2, the previous release
+FORMER = '50597be4'  # 0.9.3, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
