@@ -8,10 +8,13 @@ internal sealed class ExpiryTimers(Action startThread, Action wakeThread)
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
-    private ExpiryTimer[] _timers = [];
+    private readonly HashSet<ExpiryTimer> _timers = [];
+
+    // For RunDue; null after a change. A loss adds a timer for each running call, so a change must not copy them all.
+    private ExpiryTimer[]? _copy;
     private bool _running;
 
-    public int Count => _timers.Length;
+    public int Count => _timers.Count;
 
     public IExpiryTimer Create(TimeProvider time, Action expire)
     {
@@ -25,7 +28,8 @@ internal sealed class ExpiryTimers(Action startThread, Action wakeThread)
                 _running = true;
             }
 
-            _timers = [.. _timers, timer];
+            _ = _timers.Add(timer);
+            _copy = null;
         }
 
         return timer;
@@ -37,13 +41,13 @@ internal sealed class ExpiryTimers(Action startThread, Action wakeThread)
         ExpiryTimer[] timers;
         lock (_lock)
         {
-            if (_timers.Length == 0)
+            if (_timers.Count == 0)
             {
                 _running = false;
                 return null;
             }
 
-            timers = _timers;
+            timers = _copy ??= [.. _timers];
         }
 
         TimeSpan wait = LongestWait;
@@ -62,7 +66,12 @@ internal sealed class ExpiryTimers(Action startThread, Action wakeThread)
     {
         lock (_lock)
         {
-            _timers = [.. _timers.Where(timer => timer != disposed)];
+            _ = _timers.Remove(disposed);
+            _copy = null;
+            if (_timers.Count > 0)
+            {
+                return;
+            }
         }
 
         WakeThread();

@@ -15,16 +15,6 @@ internal static class LossSignal
         }
     }
 
-    // For a step that follows a loss and can take long. The calling thread may have yet to tell other work, so it runs
-    // the step itself only if there is no thread to be had.
-    public static void RunAside(Action step)
-    {
-        if (!TryStart(step))
-        {
-            step();
-        }
-    }
-
     // For work that has ended, or without a thread. The token is cancelled when this returns. Its callbacks run on the
     // pool.
     public static void Close(CancellationTokenSource lost, Action<Exception>? unobservedError)

@@ -1,9 +1,11 @@
 namespace Quorum.Managed;
 
 // What the running calls of one period share, so that no call needs a thread or a timer of its own.
-internal sealed class RunningCalls
+internal sealed class RunningCalls(LossThreads? threads = null)
 {
-    public LossThreads Threads { get; } = new();
+    // One loss can end all real periods, so they share the threads of the process. A fake's period has its own, so that
+    // tests which run side by side do not count each other's calls.
+    public LossThreads Threads { get; } = threads ?? new();
 
     public EndAlarms Alarms { get; } = new();
 

@@ -56,6 +56,9 @@ internal interface ILeaderTerm
     // Whether a fake, or a simulator in this process, has given the term.
     bool IsSimulated { get; }
 
+    // What stops the work of this term. Null for a fake, which gets threads of its own.
+    LossThreads? Threads => null;
+
     // Why the term is lost or its end is near, and what helps: a clause in lower case, without a full stop at its end.
     // Ask when the work is told to stop, because a late renewal removes the reason. Null if the source knows none.
     string? EndReason => null;

@@ -102,6 +102,7 @@ internal sealed class SharedTerm : IActingPeriod
     {
         Name = $"the term of '{election}'";
         Term = term;
+        Calls = new(term.Threads);
         _link = term.Lost.UnsafeRegister(static self => ((SharedTerm)self!).Stop(), this);
     }
 
@@ -131,7 +132,7 @@ internal sealed class SharedTerm : IActingPeriod
     // Another process may lead when the work has finished.
     public FinishedWork? Finished => null;
 
-    public RunningCalls Calls { get; } = new();
+    public RunningCalls Calls { get; }
 
     // Completes when others may lead.
     public Task Ended => _ended.Task;

@@ -9,6 +9,8 @@ internal static class ThisProcess
 
     public static LeaseGroups LeaseGroups { get; } = new();
 
+    public static LossThreads LossThreads { get; } = new();
+
     // Cancelled when this process begins to exit while a result of DelayExit is not disposed yet.
     public static CancellationToken Exiting => DelayedExit.Exiting.Token;
 

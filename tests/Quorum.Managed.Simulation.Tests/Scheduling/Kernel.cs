@@ -22,6 +22,8 @@ internal static class ThisProcess
 
     public static LeaseGroups LeaseGroups => Scheduler.Current!.LeaseGroups;
 
+    public static LossThreads LossThreads => Scheduler.Current!.LossThreads;
+
     // A simulated process has no handlers for its exit.
     public static CancellationToken Exiting => CancellationToken.None;
 

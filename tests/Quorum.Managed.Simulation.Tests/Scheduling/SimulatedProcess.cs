@@ -43,6 +43,8 @@ internal class SimulatedProcess(int number, Machine machine)
 
     public LeaseGroups LeaseGroups { get; } = new();
 
+    public LossThreads LossThreads { get; } = new();
+
     // Since then, or from then on, its threads run.
     public Moment AwakeSince => _pausedUntil;
 

@@ -16,8 +16,10 @@ public sealed class LossOrderTests
         KeepTokenThatReportsItsTurn(period.Finished);
         TaskCompletionSource<(bool, bool)> seen = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Thread closing = Thread.CurrentThread;
+        CancellationToken[] running = [period.Lost, period.Users];
 
-        period.Close(isLost: true, _ => seen.SetResult((period.HasEnded, Thread.CurrentThread != closing)));
+        period.Close(isLost: true, _ => seen.SetResult(
+            (running.All(static lost => lost.IsCancellationRequested), Thread.CurrentThread != closing)));
 
         Assert.That(await Wait.ForAsync(seen.Task), Is.EqualTo((true, true)));
     }

@@ -14,32 +14,45 @@ public sealed class StarvationTests
         int grace, int waited, bool isBlamed)
     {
         Clock time = new(TimeSpan.FromMilliseconds(waited));
-        using CancellationTokenSource stop = new();
+        SharedTerm term = new("billing", new FakeTerm(1, null));
+        using ManualResetEventSlim started = new();
         TaskCompletionSource end = new();
         PeriodWork work = new(HangAsync, TimeSpan.FromMilliseconds(grace), false, time, null) { Owner = time };
-        Task run = work.RunAsync(new SharedTerm("billing", new FakeTerm(1, null)), stop.Token);
-        Wait.Until(() => time.Timers.Armed > 0 && ThreadPool.PendingWorkItemCount == 0, "the timer of the grace");
-        time.Timers.Advance(TimeSpan.FromMilliseconds(grace));
+        Task run = work.RunAsync(term, default);
+        Assert.That(started.Wait(Wait.Bound));
+        term.Lose();
+        Wait.Until(() => time.HasPoolCome && ThreadPool.PendingWorkItemCount == 0, "the pool");
+        time.Ticks = TimeSpan.FromMilliseconds(grace).Ticks;
 
         TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         end.SetResult();
         Assert.That(error?.Message, Does.EndWith(isBlamed ? "blocks threads of the pool." : "end it."));
 
-        Task HangAsync(CancellationToken lost) => Task.WhenAll(stop.CancelAsync(), end.Task);
+        Task HangAsync(CancellationToken lost)
+        {
+            started.Set();
+            return end.Task;
+        }
     }
 
-    // All readings but the first are later by that time.
-    private sealed class Clock(TimeSpan later) : MonitorClock
+    // A thread of the pool reads the time at which it is said to have come.
+    private sealed class Clock(TimeSpan cameAt) : MonitorClock
     {
-        private int _readings;
+        public long Ticks { get; set; }
 
-        public SuspendableTimeProvider Timers { get; } = new();
+        public bool HasPoolCome { get; private set; }
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-        public override long GetTimestamp() => Interlocked.Increment(ref _readings) == 1 ? 0 : later.Ticks;
+        public override long GetTimestamp()
+        {
+            if (!Thread.CurrentThread.IsThreadPoolThread)
+            {
+                return Ticks;
+            }
 
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            Timers.CreateTimer(callback, state, dueTime, period);
+            HasPoolCome = true;
+            return cameAt.Ticks;
+        }
     }
 }

@@ -26,6 +26,8 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
     public bool IsSimulated => member.IsSimulated;
 
+    public LossThreads Threads => ThisProcess.LossThreads;
+
     public SafeHandle? GroupSocket => member.GroupSocket;
 
     // The last answer of RenewEnd while the term ran, or an earlier end that the term has got since.
@@ -37,7 +39,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
     {
         if (Interlocked.CompareExchange(ref _whyLost, reason, null) is null)
         {
-            LossSignal.Send(_lost, null);
+            Threads.RunOwn(() => LossSignal.Cancel(_lost, null));
         }
     }
 

@@ -1,0 +1,102 @@
+namespace Quorum.Managed;
+
+// The grace of work that has just been told to stop. The expiry thread times it, because the work may fill the thread
+// pool.
+internal sealed class GraceTimer : IDisposable
+{
+    // How often to look again while the work is excused.
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    // A pool that makes work wait for longer is not merely busy.
+    private static readonly TimeSpan StarvationThreshold = TimeSpan.FromMilliseconds(100);
+
+    private readonly TaskCompletionSource _over = new();
+    private readonly PeriodWork _work;
+    private readonly IActingPeriod _period;
+    private readonly Moment _began;
+    private readonly IExpiryTimer? _timer;
+
+    // When the pool first had a thread on which the work could end.
+    private readonly Task<Moment> _served;
+
+    public GraceTimer(PeriodWork work, IActingPeriod period)
+    {
+        _work = work;
+        _period = period;
+        _began = work.Time.Now();
+        _served = Queue(work.Time.Now);
+        Over = _over.Task;
+        try
+        {
+            _timer = ExpiryThread.Create(work.Time, Check);
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            // The expiry thread has ended with the last monitor, and this process can start no other.
+            Over = Task.Delay(work.Grace, work.Time);
+        }
+
+        if (work.Grace != Timeout.InfiniteTimeSpan)
+        {
+            _timer?.SetTo(_began + work.Grace);
+        }
+    }
+
+    // Completes on a thread that the caller's code may block.
+    public Task Over { get; }
+
+    private Moment ServedAt => _served.IsCompletedSuccessfully ? _served.Result : _work.Time.Now();
+
+    public TimeoutException CreateException()
+    {
+        TimeSpan waited = ServedAt - _began;
+        bool isStarved = (waited > _work.Grace / 2 && waited > StarvationThreshold)
+            || ThreadPool.PendingWorkItemCount > ThreadPool.ThreadCount;
+        return new TimeoutException(
+            $"The work still runs {Durations.FormatExact(_work.Grace)} after {_period.Name} ended or it was cancelled. "
+            + (isStarved && MonitorClock.IsReal(_work.Time)
+                ? "The thread pool is starved, so the work may have had no thread on which to end. Find the code "
+                + "that blocks threads of the pool."
+                : "Others wait for this process, or may act soon: end it."));
+    }
+
+    public void Dispose() => _timer?.Dispose();
+
+    private static Task<Moment> Queue(Func<Moment> read)
+    {
+        try
+        {
+            return Task.Factory.StartNew(
+                read, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default);
+        }
+        catch (TaskSchedulerException)
+        {
+            // The pool needs another thread, and can start none.
+            return new TaskCompletionSource<Moment>().Task;
+        }
+    }
+
+    private void Check()
+    {
+        Moment now = _work.Time.Now();
+
+        // Work cannot end while it stands at a breakpoint. A test, however, may wait for just this exception.
+        bool isDebugged = _work.IsDebugged() && !_period.IsSimulated;
+
+        // While nobody else may act, as at a planned stop, the time in the pool's queue does not count.
+        bool hasWaitedForPool = !_work.HasHost && MonitorClock.IsReal(_work.Time) && now - ServedAt < _work.Grace;
+        if (isDebugged || (hasWaitedForPool && !_work.RenewAndCheckEnding(_period)))
+        {
+            _timer?.SetTo(now + Interval);
+        }
+        else if (ExpiryThread.IsCurrent)
+        {
+            _period.Calls.Threads.Run(() => _over.TrySetResult());
+        }
+        else
+        {
+            // A test has moved its clock, and expects the outcome when that call returns.
+            _ = _over.TrySetResult();
+        }
+    }
+}
