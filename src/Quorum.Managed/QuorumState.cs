@@ -125,7 +125,7 @@ internal static class QuorumStateNames
         QuorumUnknownReason.None => "nothing is unknown",
         QuorumUnknownReason.Disconnected => "there is no connection to corosync",
         QuorumUnknownReason.NotStarted or QuorumUnknownReason.Starting => "corosync has not answered yet",
-        QuorumUnknownReason.Stale => "corosync does not answer",
+        QuorumUnknownReason.Stale => "no recent answer: either corosync or this process is held up",
         QuorumUnknownReason.Settling => isLeased switch
         {
             true => "corosync says quorate; waiting for the first lease",

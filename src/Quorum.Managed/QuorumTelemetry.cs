@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
@@ -79,7 +80,7 @@ public static class QuorumTelemetry
     // cannot end a monitor.
     internal static void CountTransition(MonitorIdentity monitor, QuorumState state, bool elsewhere)
     {
-        if (elsewhere)
+        if (elsewhere || RenewalThread.IsCurrent)
         {
             ThreadPool.UnsafeQueueUserWorkItem(
                 static change => CountTransition(change.Monitor, change.State, elsewhere: false),
@@ -130,7 +131,10 @@ public static class QuorumTelemetry
         finally
         {
             TimeSpan elapsed = Stopwatch.GetElapsedTime(start);
-            RecordRequest(monitor, operation, elapsed, error);
+            if (Requests.Enabled)
+            {
+                RecordRequest(monitor, operation, elapsed, error);
+            }
 
             // A request is cancelled when its monitor stops, which is not a failure.
             if (!isRoutine || error is not (null or OperationCanceledException))
@@ -156,11 +160,6 @@ public static class QuorumTelemetry
 
     private static void RecordRequest(MonitorIdentity monitor, string operation, TimeSpan elapsed, Exception? error)
     {
-        if (!Requests.Enabled)
-        {
-            return;
-        }
-
         TagList tags = TagsOf(monitor);
         tags.Add("quorum.operation", operation);
         if (error is not null)
@@ -168,19 +167,23 @@ public static class QuorumTelemetry
             tags.Add("error.type", ErrorType(error));
         }
 
-        UserCode.Run(
-            static call => Requests.Record(call.Seconds, call.Tags), (Seconds: elapsed.TotalSeconds, Tags: tags));
+        monitor.Listeners.RunOrPost(
+            () => UserCode.Run(seconds => Requests.Record(seconds, tags), elapsed.TotalSeconds));
     }
 
     private static void TraceRequest(MonitorIdentity monitor, string operation, TimeSpan elapsed, Exception? error)
     {
-        Activity? activity = Start(monitor, operation, TimeProvider.System.GetUtcNow() - elapsed);
-        if (error is not null)
+        DateTimeOffset end = TimeProvider.System.GetUtcNow();
+        monitor.Listeners.RunOrPost(() =>
         {
-            Fail(activity, error);
-        }
+            Activity? activity = Start(monitor, operation, end - elapsed);
+            if (error is not null)
+            {
+                Fail(activity, error);
+            }
 
-        Stop(activity);
+            Stop(activity?.SetEndTime(end.UtcDateTime));
+        });
     }
 
     private static Activity? Start(MonitorIdentity monitor, string operation, DateTimeOffset startTime = default)
@@ -268,6 +271,8 @@ internal sealed class MonitorIdentity : IDisposable
     public string Name { get; }
 
     public int Instance { get; }
+
+    public UserCalls Listeners { get; } = new();
 
     // The smallest number that is free.
     public static MonitorIdentity Take(string name)

@@ -99,7 +99,9 @@ public sealed class HostingTests : HostFixture
         time.Advance(TimeSpan.FromSeconds(3));
         FakeLogRecord warning =
             await Wait.ForAsync(logger.Collector.GetLogsAsync(), static line => line.Id.Id == 4, "a warning");
-        Assert.That(warning.Message, Is.EqualTo("Quorum is unknown: Stale, corosync does not answer"));
+        Assert.That(
+            warning.Message,
+            Is.EqualTo("Quorum is unknown: Stale, no recent answer: either corosync or this process is held up"));
     }
 
     [Test]

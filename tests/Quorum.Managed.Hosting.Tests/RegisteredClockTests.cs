@@ -24,6 +24,7 @@ public sealed class RegisteredClockTests
 
         // Reading the monitor would end the yes too, so only the token is watched.
         CancellationToken lost = monitor.QuorumLost;
+        using (new HeldRenewalThread())
         using (new BlockedPool())
         {
             Assert.That(lost.WaitHandle.WaitOne(Wait.Bound));

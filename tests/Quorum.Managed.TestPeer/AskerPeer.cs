@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.TestPeer;
 
 // A program that asks a monitor each millisecond whether this node is quorate, and that can be made to stand still.
-// Lines of its input: "starve" blocks its thread pool, as code does that waits for tasks; "feed" ends that; "report"
+// Lines of its input: "starve" blocks its thread pool and the renewal thread; "feed" ends that; "report"
 // writes each yes since the last report, as "FROM TO RING" in ticks of Stopwatch, and then a line with a dot.
 internal static class AskerPeer
 {
@@ -15,15 +16,17 @@ internal static class AskerPeer
         Sampler sampler = new(monitor);
         new Thread(sampler.Run) { IsBackground = true, Priority = ThreadPriority.Highest }.Start();
         ManualResetEventSlim? fed = null;
+        HeldRenewalThread? held = null;
         while (Console.ReadLine() is { } line)
         {
             switch (line)
             {
                 case "starve":
-                    fed = Starve();
+                    (held, fed) = (new(), Starve());
                     break;
                 case "feed":
                     fed?.Set();
+                    held?.Dispose();
                     break;
                 default:
                     sampler.Report();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.TestPeer;
 
@@ -135,11 +136,14 @@ internal static class LeaderPeer
     private static void Starve()
     {
         _wasStarved = true;
+        using HeldRenewalThread held = new();
         ThreadPool.GetMaxThreads(out int most, out _);
         for (int i = 0; i < Math.Min(most, 200); i++)
         {
             _ = ThreadPool.UnsafeQueueUserWorkItem(static _ => Never.Wait(Busy), null);
         }
+
+        _ = Never.Wait(Busy);
     }
 
     private sealed class WhimException : Exception;

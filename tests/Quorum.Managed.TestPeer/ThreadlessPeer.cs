@@ -5,8 +5,9 @@ using Quorum.Managed.TestSupport.Raw;
 
 namespace Quorum.Managed.TestPeer;
 
-// Loses quorum when it cannot start any more threads, and prints which tokens are cancelled. It needs a large
-// DOTNET_Thread_DefaultStackSize, because it limits its addresses: a limit of processes does not hold for root.
+// Loses quorum when it cannot start any more threads and its pool is blocked, and prints which tokens are cancelled. It
+// needs a large DOTNET_Thread_DefaultStackSize, because it limits its addresses: a limit of processes does not hold for
+// root.
 internal static class ThreadlessPeer
 {
     private const long FreeAddresses = 256L << 20;
@@ -41,6 +42,7 @@ internal static class ThreadlessPeer
         Print();
 
         UseUpThreads();
+        using BlockedPool blocked = new();
         time.Jump(2 * Wait.Bound);
         _ = monitor.Current;
 
@@ -60,6 +62,29 @@ internal static class ThreadlessPeer
 
         void Print() =>
             Console.WriteLine($"{quorumLost.IsCancellationRequested} {ofFinishedWork.IsCancellationRequested}");
+    }
+
+    // Starts a monitor when it cannot start any more threads, and prints a line when that has asked several times.
+    public static int RunMonitor(string path)
+    {
+        _ = ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1);
+        using QuorumMonitor monitor = new(new()
+        {
+            Assurance = QuorumAssurance.None,
+            Connection = new() { Endpoint = QuorumEndpoint.Path(path) },
+        });
+
+        // The pool's thread and the thread of .NET's timers start now.
+        using CancellationTokenSource timer = new(TimeSpan.FromMilliseconds(1));
+        _ = timer.Token.WaitHandle.WaitOne();
+        UseUpThreads();
+        monitor.Start();
+        HashSet<DateTimeOffset?> answers = [];
+        Wait.Until(
+            () => monitor.Current is { IsQuorate: true } now && answers.Add(now.LastConfirmed) && answers.Count == 4,
+            "the answers");
+        Console.WriteLine("quorate");
+        return 0;
     }
 
     private static void UseUpThreads()

@@ -100,6 +100,14 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
         {
             ScheduleByCaller(continuation, state, token);
         }
+        else if (RenewalThread.IsCurrent)
+        {
+            // Only for this call: while a thread has a context, awaits of tasks continue on the pool instead.
+            SynchronizationContext.SetSynchronizationContext(RenewalContext.Instance);
+            _source.OnCompleted(
+                continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
+            SynchronizationContext.SetSynchronizationContext(null);
+        }
         else
         {
             _source.OnCompleted(continuation, state, token, flags);
@@ -164,6 +172,13 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
             ended,
             token,
             ValueTaskSourceOnCompletedFlags.None);
+    }
+
+    private sealed class RenewalContext : SynchronizationContext
+    {
+        public static RenewalContext Instance { get; } = new();
+
+        public override void Post(SendOrPostCallback d, object? state) => RenewalThread.Post(() => d(state));
     }
 }
 

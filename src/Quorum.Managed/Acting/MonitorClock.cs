@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed;
@@ -19,11 +20,15 @@ internal class MonitorClock : TimeProvider
             ? BootClock.Read() ?? throw new InvalidOperationException("CLOCK_BOOTTIME can no longer be read.")
             : base.GetTimestamp();
 
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        RenewalClock.Instance.CreateTimer(callback, state, dueTime, period);
+
     // The clock of a monitor or an election whose user has given this provider.
     public static TimeProvider For(TimeProvider? provider) =>
         provider is null || ReferenceEquals(provider, System) ? new MonitorClock() : provider;
 
-    // False for a clock that a user has given, such as a test's. All real clocks show the same time.
+    // False for a clock that a user has given, such as a test's. That is user code, so its loops stay off the renewal
+    // thread. All real clocks show the same time.
     public static bool IsReal(TimeProvider time) => time is MonitorClock;
 
     // Zero for other clocks.

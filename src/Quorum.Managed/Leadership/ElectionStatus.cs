@@ -13,7 +13,7 @@ internal sealed class ElectionStatus : IElectionReports
     private readonly Lock _lock = new();
     private readonly string _election;
     private readonly TimeProvider _time;
-    private readonly ChangeDispatcher<IdleReason> _idled;
+    private readonly UserCalls _log = new();
     private Exception? _failure;
     private volatile string? _wait;
     private bool _isWaitOrdinary;
@@ -25,8 +25,7 @@ internal sealed class ElectionStatus : IElectionReports
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
 
-    public ElectionStatus(string election, TimeProvider time) =>
-        (_election, _time, _idled) = (election, time, new(why => Idled?.Invoke(why)));
+    public ElectionStatus(string election, TimeProvider time) => (_election, _time) = (election, time);
 
     public event Action<Exception?>? FailureChanged;
 
@@ -69,11 +68,11 @@ internal sealed class ElectionStatus : IElectionReports
         if (!Failures.AreSame(failure, Failure))
         {
             Volatile.Write(ref _failure, failure);
-            FailureChanged?.Invoke(failure);
+            _log.RunOrPost(() => FailureChanged?.Invoke(failure));
         }
     }
 
-    public void Warns(string advice) => Warned?.Invoke(advice);
+    public void Warns(string advice) => _log.RunOrPost(() => Warned?.Invoke(advice));
 
     public void Waits(string? reason, bool isOrdinary = false)
     {
@@ -113,7 +112,7 @@ internal sealed class ElectionStatus : IElectionReports
             if (reason is not null)
             {
                 _end = HasSuccessor(term) ? null : reason;
-                _idled.Post(new IdleReason(reason, HasLed: true));
+                Post(new IdleReason(reason, HasLed: true));
             }
         }
     }
@@ -128,6 +127,8 @@ internal sealed class ElectionStatus : IElectionReports
         }
     }
 
+    private void Post(IdleReason why) => _log.Post(() => Idled?.Invoke(why));
+
     // A failure, or another process that leads, is reason enough for an ordinary wait.
     private void LogWait()
     {
@@ -136,7 +137,7 @@ internal sealed class ElectionStatus : IElectionReports
         string? wait = _isWaitOrdinary && _time.Now() - _waitingSince < LongestOrdinaryWait ? null : _wait;
         if (wait is not null && !Failures.AreSame(wait, _loggedWait))
         {
-            _idled.Post(new IdleReason(wait, HasLed: false));
+            Post(new IdleReason(wait, HasLed: false));
         }
 
         _loggedWait = wait;

@@ -5,8 +5,6 @@ internal static class ThisProcess
 {
     public static ConnectQueue ConnectQueue { get; } = new();
 
-    public static Beats Beats { get; } = new(new MonitorClock());
-
     public static LeaseGroups LeaseGroups { get; } = new();
 
     public static LossThreads LossThreads { get; } = new();

@@ -27,7 +27,7 @@ internal sealed class LeaderFaults(CorosyncCluster cluster, Candidates candidate
             IsInShortRun = true,
             IsRecorded = true,
         },
-        new("its thread pool is starved", StarvedPool, Now(candidates.Starve)),
+        new("its pool and its renewal thread are held up", StarvedPool, Now(candidates.Starve)),
         new("all processes are replaced at once, with other clocks", ProcessFault, _ => Task.WhenAll(
             cluster.Nodes.Select(node => candidates.ReplaceAsync(node.Id, NodeProcess.Kill, ClockError)))),
         new("corosync on its node shuts down cleanly", NodeFault, cluster.StopAsync, cluster.StartNodeAsync),

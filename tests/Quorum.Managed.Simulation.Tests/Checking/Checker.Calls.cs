@@ -6,6 +6,7 @@ internal sealed partial class Checker
     // RunWhileQuorateAsync, RunWhileLeaderAsync or a background service has returned or thrown.
     public void CallEnded(Job job, bool hasFinished, Exception? error)
     {
+        RunsUserCode();
         (Stint? last, UserProcess process) = (job.Last, job.Process);
         if (hasFinished || error is WorkException)
         {
@@ -51,6 +52,7 @@ internal sealed partial class Checker
     // DisposeAsync waits for the work, and for nothing else while all is well.
     public void ElectionDisposed(UserProcess process, Moment began)
     {
+        RunsUserCode();
         Stint[] stints =
             [.. process.Jobs.Where(static job => job.Leads).Select(static job => job.Last).OfType<Stint>()];
         Moment ended = stints.Aggregate(

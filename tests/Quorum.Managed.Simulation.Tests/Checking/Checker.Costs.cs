@@ -48,8 +48,10 @@ internal sealed partial class Checker
                 process.Expiry is { Timers.Count: 0, IsWaiting: false },
                 $"{process} keeps the expiry thread after all was disposed");
             Require(
-                Runtime.AreEmpty(process.Beats, process.ConnectQueue, process.LeaseGroups),
-                $"{process} keeps a beat, a queue or a group after all was disposed");
+                process.RenewalTimers.Count == 0, $"{process} keeps the renewal thread after all was disposed");
+            Require(
+                Runtime.AreEmpty(process.ConnectQueue, process.LeaseGroups),
+                $"{process} keeps a queue or a group after all was disposed");
             Require(!Runtime.Lists(process.Election), $"the metrics of {process} keep an election that was disposed");
             CheckCounters(process);
         }

@@ -16,10 +16,14 @@ internal sealed partial class Checker
         (session.MayClaim, session.HasClaimed, session.Client.HasClaimed) = (false, true, true);
     }
 
-    // Since then the process could read all that its daemon says. Null if it cannot now.
-    private static Moment? ServedSince(UserProcess process) => process.Node.Daemon is { IsSteady: true } daemon
-        ? Moment.Later(Moment.Later(daemon.ServesSince, daemon.TroubledUntil), process.WellSince)
+    // Since then the process could read all that its daemon says on its open connections. Null if it cannot now.
+    private static Moment? HeardSince(UserProcess process) => process.Node.Daemon is { IsSteady: true } daemon
+        ? Moment.Later(Moment.Later(daemon.ServesSince, daemon.TroubledUntil), process.RenewsSince)
         : null;
+
+    // Since then it could also connect.
+    private static Moment? ServedSince(UserProcess process) =>
+        HeardSince(process) is { } heard ? Moment.Later(heard, process.WellSince) : null;
 
     private void CheckCandidate(Client client) => Require(
         client.Process.AlwaysElects
@@ -29,7 +33,7 @@ internal sealed partial class Checker
     // When a term must end because of Pacemaker; null if nothing says that it must.
     private static Moment? PacemakerEnds(UserProcess process, LeaderSource source, ulong token)
     {
-        if (ServedSince(process) is not { } served || process.Node.Daemon is not { } daemon)
+        if (HeardSince(process) is not { } served || process.Node.Daemon is not { } daemon)
         {
             return null;
         }

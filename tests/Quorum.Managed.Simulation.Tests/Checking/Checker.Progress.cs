@@ -99,18 +99,27 @@ internal sealed partial class Checker
     }
 
     // Since then this client's daemon has answered in one ring, whose token has gone round, and its process has run.
-    private Moment QuietSince(Client client) => client.Process.Node.Daemon is { HasSettled: true } daemon
+    private Moment QuietSince(Client client) => QuietSince(client, client.Process.WellSince);
+
+    private Moment QuietSince(Client client, Moment runs) => client.Process.Node.Daemon is { HasSettled: true } daemon
         ? Moment.Later(
             Moment.Later(Cluster.DisturbedUntil, daemon.Totem.Ring.LastGapAt(daemon.Node.Timing)),
-            Moment.Later(client.Process.WellSince, client.Process.ConnectedAt))
+            Moment.Later(runs, client.Process.ConnectedAt))
         : Now;
+
+    // Since then the process could keep its yeses and its terms. It needs its thread pool only to connect.
+    private static Moment KeepsSince(UserProcess process) =>
+        process.ConnectedAt > process.StarvedSince - Slack || process.Kept.Values.Any(static one =>
+            one is CpgSession { Purpose: Purpose.Lease } group && (group.HasEnded || group.IsJoining))
+            ? process.WellSince
+            : process.RenewsSince;
 
     // Whether nothing has happened that could end a yes or a term. A lease needs one interval to be renewed.
     private bool IsCalm(Client client)
     {
         TimeSpan renewal = (world.Setup.Longest.Retransmit * 1.5) + TimeSpan.FromSeconds(0.6);
         renewal = client.IsElection && renewal < NextHeartbeat ? NextHeartbeat : renewal;
-        return Now - QuietSince(client) > renewal
+        return Now - QuietSince(client, KeepsSince(client.Process)) > renewal
             && Now - client.Process.Node.Daemon!.TroubledUntil > LongestPause
             && (client.Published is null || Now - client.Steady?.Since > renewal);
     }

@@ -88,6 +88,7 @@ internal sealed partial class Checker
     // Errors of the user's own code, and a file of tokens that cannot be used. Each is reported once.
     public static void Unobserved(UserProcess process, Exception error)
     {
+        RunsUserCode();
         if (error is IOException && process.Machine.FileTrouble != FileTrouble.None)
         {
             Require(
@@ -177,6 +178,7 @@ internal sealed partial class Checker
 
     private void Cancelled(Stint stint)
     {
+        RunsUserCode();
         UserProcess process = stint.Process;
         stint.ToldAt = Now;
         Require(
@@ -243,7 +245,7 @@ internal sealed partial class Checker
         (Moment At, string Why) loss = source == LeaderSource.Election
             ? (TermEnds(client), "every lease of its node has ended, or no message has come back in time")
             : LossOfQuorum(client, source, beganAt);
-        Moment well = client.Process.WellSince;
+        Moment well = client.Process.RenewsSince;
         if (group?.EndedAt is { } ended && Moment.Later(ended, well) < loss.At)
         {
             loss = (Moment.Later(ended, well), "its connection to the candidates has ended");
@@ -251,7 +253,7 @@ internal sealed partial class Checker
 
         // Its loop can be waiting for corosync to take a message.
         if (client.Outbid is var (higher, heardOn, at) && heardOn == group && higher > token
-            && ServedSince(client.Process) is { } served && Moment.Later(at, served) < loss.At)
+            && HeardSince(client.Process) is { } served && Moment.Later(at, served) < loss.At)
         {
             loss = (Moment.Later(at, served), "it has heard of a higher token");
         }
@@ -263,9 +265,9 @@ internal sealed partial class Checker
 
     private (Moment At, string Why) LossOfQuorum(Client client, LeaderSource? source, Moment beganAt)
     {
-        // A no has to be read, which takes a thread of the pool. The end of a time does not.
+        // A no has to be read, which takes the renewal thread. The end of a time does not.
         (Moment At, string Why) loss = (YesEnds(client), "corosync's last current yes is too old");
-        if (client.RefusedAt > beganAt && Moment.Later(client.RefusedAt, client.Process.WellSince) is var read
+        if (client.RefusedAt > beganAt && Moment.Later(client.RefusedAt, client.Process.RenewsSince) is var read
             && read < loss.At)
         {
             loss = (read, "corosync has said no, or has ended the connection");
@@ -286,10 +288,14 @@ internal sealed partial class Checker
         }
 
         NoteChange();
-        Moment overdue = Moment.Later(process.WellSince, told) + WithDrift(stint.Job.MostGrace) + Slack;
+        Moment overdue = Moment.Later(process.Expiry.OnTimeSince, told) + WithDrift(stint.Job.MostGrace) + Slack;
         if (process is not HostedProcess)
         {
-            Require(Now < overdue || stint.HasCallEnded, $"{stint} outlives its grace without an exception");
+            // While nobody else may act, the grace begins when the pool has a thread for the work.
+            Moment planned = process.WellSince + WithDrift(stint.Job.MostGrace) + Slack;
+            Require(
+                Now < Moment.Later(overdue, Moment.Earlier(stint.Loss?.At + Slack, planned)) || stint.HasCallEnded,
+                $"{stint} outlives its grace without an exception");
         }
         else if (stint.Loss is var (lostAt, why))
         {
@@ -302,5 +308,6 @@ internal sealed partial class Checker
 
     // Whether nothing had happened for so long before that time, or has happened since, that could end a yes or a term.
     private bool WasCalm(UserProcess process, Moment time) =>
-        time - Moment.Later(Cluster.DisturbedUntil, process.WellSince) > world.Setup.TimeToCalm && !Scheduler.IsBusy;
+        time - Moment.Later(Cluster.DisturbedUntil, KeepsSince(process)) > world.Setup.TimeToCalm
+        && !Scheduler.IsBusy;
 }

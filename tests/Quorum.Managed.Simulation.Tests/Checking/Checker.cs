@@ -14,14 +14,20 @@ internal sealed partial class Checker(World world)
 
     private Cluster Cluster => world.Cluster;
 
+    // Code of a user may block, and would then stop all monitors and elections of its process.
+    public static void RunsUserCode() =>
+        Require(Scheduler.Runner != Runner.Renewal, $"{Scheduler.Current} runs a user's code on the renewal thread");
+
     public void Raised(UserProcess process, QuorumSnapshot snapshot)
     {
+        RunsUserCode();
         Require(!(snapshot.Version <= process.Raised?.Version), $"{process} hears of changes out of their order");
         process.Raised = snapshot;
     }
 
     public static void Watched(UserProcess process, QuorumSnapshot snapshot)
     {
+        RunsUserCode();
         Require(!(snapshot.Version <= process.Watched?.Version), $"{process} watches changes out of their order");
         process.Watched = snapshot;
     }
@@ -96,13 +102,13 @@ internal sealed partial class Checker(World world)
         }
 
         Require(
-            !(refusal is ({ } refusedAt, true) && HadTime(process.WellSince, refusedAt, asked) && client.IsRefused),
+            !(refusal is ({ } refusedAt, true) && HadTime(process.RenewsSince, refusedAt, asked) && client.IsRefused),
             $"{process} says yes after corosync's no, or after the end of the connection");
         Require(!wasLost || raised != now.Version, $"{process} stays quorate, and QuorumLost is cancelled");
         Require(asked <= YesEnds(client), $"{process} says yes, and corosync's last current yes is too old");
         Require(
             now.IsChanging || client.Listed is not var (listed, listedAt) || listed.Sequence == now.RingSequence
-                || !HadTime(process.WellSince, listedAt, asked),
+                || !HadTime(process.RenewsSince, listedAt, asked),
             $"{process} names ring {now.RingSequence}, which is over, and does not say that it is changing");
         Require(
             now.LeaseEnd is not { } end || TrueMoment(process, Moment.At(end)) > asked - TimeSpan.FromMilliseconds(1),

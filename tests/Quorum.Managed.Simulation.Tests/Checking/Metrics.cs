@@ -43,6 +43,7 @@ internal static class Metrics
         };
         listener.SetMeasurementEventCallback<long>(static (instrument, value, tags, _) =>
         {
+            Checker.RunsUserCode();
             Gauges = instrument.Name is Leads ? (value, Gauges.Absence) : Gauges;
             bool hasFailed = instrument.Name is Connects && tags[^1].Key is "error.type";
             (Scheduler.Current as UserProcess)?.Measured.Add(hasFailed ? FailedConnects : instrument.Name);
@@ -61,6 +62,7 @@ internal static class Metrics
                 span.Name is ConnectSpans ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
             ActivityStopped = static span =>
             {
+                Checker.RunsUserCode();
                 Checker.Require(
                     span.Status == ActivityStatusCode.Error == (span.GetTagItem("server.address") is null),
                     $"a span of {Scheduler.Current} has neither an error nor an address, or both");

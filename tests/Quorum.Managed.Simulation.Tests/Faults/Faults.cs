@@ -53,6 +53,7 @@ internal enum Fault
     SuspendBeforeTask,
     ThreadStalls,
     Starve,
+    HoldUp,
     Resign,
     CallIsCancelled,
     StoreIsAhead,
@@ -480,6 +481,9 @@ internal sealed class Faults(World world)
             case Fault.Starve:
                 process.Starve(time, strike.Defer());
                 return $"the thread pool of {process} is starved for {Story.Of(time)}";
+            case Fault.HoldUp:
+                process.HoldUp(time, strike.Defer());
+                return $"the renewal thread and the pool of {process} are held up for {Story.Of(time)}";
             case Fault.Resign when world.Checker.Leader == process && process is not ExecProcess:
                 process.Post(process.Resign);
                 return $"{process} is to resign";

@@ -19,7 +19,13 @@ internal sealed partial class Plot
         for (int count = 0; count < 2 && spare.Length > 0; count++)
         {
             Fault fault = Chance.Of(Fault.PowerOff, Fault.CutOff, Fault.CutOff, Fault.DaemonDies, Fault.DaemonStops);
-            faults.Apply(fault, Chance.Of(spare), Chance.Of(Length(), world.Setup.LongEnough));
+            TimeSpan time = Chance.Of(Length(), world.Setup.LongEnough);
+            if (Chance.OneIn(2))
+            {
+                faults.Apply(Fault.Starve, leader.Node, time + world.Setup.LongestDuration);
+            }
+
+            faults.Apply(fault, Chance.Of(spare), time);
             await CalmAsync();
         }
 

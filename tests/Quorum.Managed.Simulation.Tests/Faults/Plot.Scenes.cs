@@ -16,6 +16,7 @@ internal sealed partial class Plot
         return
         [
             UnseenAsync,
+            .. Times(6, true, BusyAsync),
             .. Times(3, true, BreaksAsync),
             NoThreadsAsync,
             .. Times(2, true, LastLookAsync),
@@ -116,6 +117,7 @@ internal sealed partial class Plot
         Node node = Chance.Of([.. Cluster.Nodes.Where(node => node != leader?.Node)]);
         if (Chance.OneIn(2))
         {
+            StarveSome(Timing.Consensus);
             faults.Apply(Fault.DaemonStops, node, Timing.Consensus);
             world.Checker.ExpectNoPause(node, Timing.Consensus);
             return;
@@ -137,9 +139,10 @@ internal sealed partial class Plot
         world.WorkHangs = world.Pacemaker.IsInMaintenance = false;
     }
 
-    // Pacemaker stops the resource. Just when the leader has read that, its thread pool is starved.
+    // Pacemaker stops the resource. Before the leader has read that, or just then, its thread pool is starved.
     private async Task MoveAsync()
     {
+        StarveSome(Glance * 30);
         faults.Apply(Fault.ResourceMoved, Victim(), default);
         faults.Apply(Fault.Starve, await NextAsync(Occasion.KeyIsMissed, atOnce: true) ?? Victim(), Glance * 30);
         await Scheduler.Sleep(Glance * 30);
@@ -237,7 +240,7 @@ internal sealed partial class Plot
         await Scheduler.Sleep(Chance.Of(TimeSpan.Zero, world.Setup.TimeToCalm));
         world.WorkHangs = true;
         Node node = world.Checker.Leader?.Node ?? Victim();
-        if (!world.Setup.HasHosts && Chance.OneIn(2))
+        if (Chance.OneIn(2))
         {
             faults.Apply(Fault.Starve, node, Chance.Seconds(3, 7));
         }
@@ -326,7 +329,7 @@ internal sealed partial class Plot
     {
         Node node = world.Checker.Leader?.Node ?? Victim();
         TimeSpan time = Chance.Seconds(0.3, 3);
-        faults.Apply(Chance.Of(Fault.Starve, Fault.Starve, Fault.Suspend), node, time);
+        faults.Apply(Chance.Of(Fault.Starve, Fault.HoldUp, Fault.Suspend), node, time);
         await Scheduler.Sleep(Chance.UpTo(time / 2));
         faults.Apply(Chance.Of(Fault.DaemonDies, Fault.DaemonStops, Fault.CutOff), node, Length());
         await Scheduler.Sleep(time);
@@ -544,7 +547,7 @@ internal sealed partial class Plot
     private async Task FreshLeaseAsync()
     {
         Node node = await NextAsync(Occasion.LeaseRenewed) ?? Victim();
-        faults.Apply(Chance.Of(Fault.Starve, Fault.Suspend), node, Timing.Consensus * Chance.Between(0.5, 1.1));
+        faults.Apply(Chance.Of(Fault.HoldUp, Fault.Suspend), node, Timing.Consensus * Chance.Between(0.5, 1.1));
         faults.Apply(Fault.DaemonStops, node, Timing.Consensus * 1.2);
         foreach (Node other in Cluster.Nodes.Where(other => other != node && Chance.OneIn(2)))
         {

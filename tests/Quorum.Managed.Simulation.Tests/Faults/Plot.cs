@@ -11,6 +11,7 @@ internal sealed partial class Plot(World world, Faults faults)
         Fault.Suspend, Fault.Suspend, Fault.SuspendInCall, Fault.Starve, Fault.DaemonStalls, Fault.DaemonIsSlow,
         Fault.PacketsWait, Fault.DoubledPackets, Fault.CutBetweenTwo, Fault.MachineSleeps, Fault.ServiceIsSlow,
         Fault.ServiceHangs, Fault.ServiceFails, Fault.ConnectionHangs, Fault.StrangerSpeaks, Fault.StatisticsCleared,
+        Fault.HoldUp,
     ];
 
     private static readonly Fault[] Gaps =

@@ -17,7 +17,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     private readonly Queue<byte[]> _requests = new();
     private readonly Queue<(byte[] Message, Action? Taken)> _events = new();
-    private readonly List<TaskCompletionSource> _waiting = [];
+    private readonly List<Signal> _waiting = [];
     private byte[] _answer = new byte[512];
     private int _answerLength = NoAnswer;
     private Action? _answerTaken;
@@ -83,7 +83,7 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
         do
         {
             TimeSpan time = Chance.Milliseconds(1, node.Daemon is { Runs: false } ? 50 : 8);
-            await Scheduler.DelayAsync(time, cancellationToken);
+            await Task.Delay(time, RenewalClock.Instance, cancellationToken);
             if (node.Daemon is not { IsListening: true } || client.Process.IsDead
                 || node.Daemon.Has(Symptom.Refuses, service, null))
             {
@@ -196,12 +196,10 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
     {
         if (_events.Count == 0 && !HasEnded && !_isClosed)
         {
-            TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Signal arrived = new();
             _waiting.Add(arrived);
             _isLeaseWaiting = Scheduler.IsLeaseStep;
-            await using CancellationTokenRegistration stop =
-                cancellationToken.UnsafeRegister(_ => arrived.TrySetCanceled(cancellationToken), null);
-            await arrived.Task;
+            await arrived.WaitAsync().WaitAsync(cancellationToken);
         }
     }
 
@@ -342,12 +340,12 @@ internal abstract class Session(Client client, Daemon daemon, Service service) :
 
     private void Wake()
     {
-        foreach (TaskCompletionSource arrived in _waiting)
+        foreach (Signal arrived in _waiting)
         {
-            Action wake = () => arrived.TrySetResult();
+            Action wake = arrived.Set;
             Scheduler.Add(
                 Chance.Milliseconds(0, 0.2),
-                new Step(client.Process, wake, Runner.Pool) { IsLeaseStep = _isLeaseWaiting });
+                new Step(client.Process, wake, Runner.Thread) { IsLeaseStep = _isLeaseWaiting });
         }
 
         _waiting.Clear();

@@ -6,7 +6,6 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class PlainProcess : UserProcess
 {
     private readonly CancellationTokenSource _stop = new();
-    private readonly TaskCompletionSource _stopReturned = new();
 
     // Some programs never cancel their calls, and only dispose the monitor and the election.
     private readonly bool _onlyDisposes = Chance.OneIn(3);
@@ -73,11 +72,6 @@ internal sealed class PlainProcess : UserProcess
         Checker.Require(
             !Sessions.Exists(session => session.Client == MonitorClient && session.Service == Service.Quorum),
             $"the monitor of {this} is disposed, and still connected");
-
-        // The thread that cancels a question also removes its beat, and can be held up until after the disposal.
-        await _stopReturned.Task;
-        Checker.Require(
-            Election is not null || Runtime.AreEmpty(Beats), $"the monitor of {this} is disposed, and keeps a beat");
         Checker.Disposed(this);
         if (Chance.OneIn(2))
         {
@@ -92,8 +86,6 @@ internal sealed class PlainProcess : UserProcess
 
     protected override void Stop()
     {
-        // A second call can begin and return while the first one is held up.
-        bool isFirst = StoppingSince is null;
         base.Stop();
         if (_onlyDisposes && HasStarted)
         {
@@ -105,10 +97,6 @@ internal sealed class PlainProcess : UserProcess
         }
 
         _stop.Cancel();
-        if (isFirst)
-        {
-            _stopReturned.SetResult();
-        }
     }
 
     private void Cancel(Job job, CancellationTokenSource? call)
@@ -133,6 +121,7 @@ internal sealed class PlainProcess : UserProcess
         await election;
         World.Checker.ElectionDisposed(this, began);
         await monitor;
+        Checker.RunsUserCode();
     }
 
     // With a grace that fits no lease, the work must never begin.

@@ -18,8 +18,6 @@ internal static class ThisProcess
 {
     public static ConnectQueue ConnectQueue => Scheduler.Current!.ConnectQueue;
 
-    public static Beats Beats => Scheduler.Current!.Beats;
-
     public static LeaseGroups LeaseGroups => Scheduler.Current!.LeaseGroups;
 
     public static LossThreads LossThreads => Scheduler.Current!.LossThreads;

@@ -17,6 +17,9 @@ internal static class Scheduler
     // The process whose step runs; null for a step of the cluster or of the faults.
     public static SimulatedProcess? Current { get; private set; }
 
+    // What runs the present step.
+    public static Runner Runner { get; private set; }
+
     // A step takes time if its thread stands still within it.
     public static Moment StepBeganAt { get; private set; }
 
@@ -48,7 +51,7 @@ internal static class Scheduler
         Runs++;
         Steps.Clear();
         Runtime.Reset();
-        (Now, Current, Depth, Hash) = (default, null, 0, 0);
+        (Now, Current, Depth, Hash, Runner) = (default, null, 0, 0, Runner.Thread);
         IsBusy = IsAtomic = IsLeaseStep = IsStopped = false;
     }
 
@@ -102,13 +105,13 @@ internal static class Scheduler
     {
         TakeFromPool();
         (SimulatedProcess? process, bool isAtomic, bool isLeaseStep) = (Current, IsAtomic, IsLeaseStep);
-        (object work, Moment beganAt) = (step.Work!, StepBeganAt);
-        StepBeganAt = Now;
+        (object work, Moment beganAt, Runner runner) = (step.Work!, StepBeganAt, Runner);
+        (StepBeganAt, Runner) = (Now, step.Runner);
         (Current, IsAtomic, IsLeaseStep, step.Work) = (step.Process, false, step.IsLeaseStep, null);
         Hash = (Hash ^ (ulong)(Now.Ticks + (Current?.Number ?? 0))) * 0x100000001b3;
         Runtime.Execute(work);
         TakeFromPool();
-        (Current, IsAtomic, IsLeaseStep, StepBeganAt) = (process, isAtomic, isLeaseStep, beganAt);
+        (Current, IsAtomic, IsLeaseStep, StepBeganAt, Runner) = (process, isAtomic, isLeaseStep, beganAt, runner);
     }
 
     // Called at each reading of a clock and before each lock. Here the thread, or its whole process, can stand still.
@@ -173,6 +176,12 @@ internal enum Runner
 
     // The same, after a wait that does not count a suspension of the machine.
     Timer,
+
+    // The library's renewal thread, which can be held up.
+    Renewal,
+
+    // The same, after a wait that does not count a suspension of the machine.
+    RenewalTimer,
 }
 
 // Work is an Action, or what the thread pool was given. It is null when the step has run or was cancelled.

@@ -9,6 +9,7 @@ internal class SimulatedProcess(int number, Machine machine)
     private readonly List<Step> _threads = [];
     private Moment _pausedUntil;
     private Moment _starvedUntil;
+    private Moment _heldUpUntil;
     private Moment _leaseGoesOnUntil;
     private (TimeSpan Time, bool SparesLease, Action? Then)? _wantedPause;
     private (TimeSpan Time, Action Then)? _pauseInCall;
@@ -20,8 +21,6 @@ internal class SimulatedProcess(int number, Machine machine)
     public int Number => number;
 
     public Machine Machine => machine;
-
-    public Beats Beats { get; } = new(TimeProvider.System);
 
     public bool IsDead { get; protected set; }
 
@@ -35,6 +34,9 @@ internal class SimulatedProcess(int number, Machine machine)
     public List<Lock> Locks { get; } = [];
 
     public ExpiryThread Expiry => field ??= new(this);
+
+    // Those that are set. Each keeps the renewal thread alive.
+    public HashSet<ITimer> RenewalTimers { get; } = [];
 
     // The files of tokens that it has opened.
     public List<System.Runtime.InteropServices.SafeHandle> Files { get; } = [];
@@ -51,8 +53,11 @@ internal class SimulatedProcess(int number, Machine machine)
     // The end of its last suspension within a step.
     public Moment StoodStillAt { get; private set; }
 
-    // The same for its thread pool.
-    public Moment WellSince => Moment.Later(_pausedUntil, _starvedUntil);
+    // Since then its renewal thread runs.
+    public Moment RenewsSince => Moment.Later(_pausedUntil, _heldUpUntil);
+
+    // Since then its thread pool runs too.
+    public Moment WellSince => Moment.Later(RenewsSince, _starvedUntil);
 
     public Moment StarvedSince { get; private set; }
 
@@ -133,21 +138,32 @@ internal class SimulatedProcess(int number, Machine machine)
         _starvedUntil = Moment.Later(_starvedUntil, Scheduler.Now + time);
     }
 
+    // Neither the renewal thread nor the pool runs anything, so the expiry is on its own.
+    public void HoldUp(TimeSpan time, Action struck)
+    {
+        Starve(time, struck);
+        _heldUpUntil = Moment.Later(_heldUpUntil, Scheduler.Now + time);
+    }
+
     // When a step that is due can run; null if it can now.
     public Moment? Postpone(Step step)
     {
         Moment now = Scheduler.Now;
         TimeSpan slept = machine.Suspended - step.Suspended;
         step.Suspended = machine.Suspended;
-        if (step.Runner is Runner.Timer or Runner.Wait && slept > TimeSpan.Zero)
+        if (step.Runner is Runner.Timer or Runner.Wait or Runner.RenewalTimer && slept > TimeSpan.Zero)
         {
             return now + slept;
         }
 
         // A timer that has fired only waits for a thread, so a later suspension does not make it longer.
-        step.Runner = step.Runner is Runner.Timer or Runner.Pool ? Runner.Pool : Runner.Thread;
-        Moment free = step.Runner == Runner.Thread ? AwakeSince : WellSince;
-        if (free > now && step.Runner == Runner.Pool)
+        (step.Runner, Moment free) = step.Runner switch
+        {
+            Runner.Timer or Runner.Pool => (Runner.Pool, WellSince),
+            Runner.RenewalTimer or Runner.Renewal => (Runner.Renewal, RenewsSince),
+            _ => (Runner.Thread, AwakeSince),
+        };
+        if (free > now && step.Runner != Runner.Thread)
         {
             _struck?.Invoke();
         }

@@ -54,8 +54,11 @@ internal sealed class Timer(Action ring, Runner runner) : ITimer
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(period, TimeSpan.Zero);
         _armed?.Work = null;
-        _armed = dueTime < TimeSpan.Zero || _isDisposed ? null : Scheduler.Add(
-            _process.Machine.TrueLength(dueTime) + Chance.Milliseconds(0.5, 1.5), new Step(_process, ring, runner));
+        _armed = dueTime < TimeSpan.Zero || _isDisposed ? null
+            : dueTime == TimeSpan.Zero && runner == Runner.RenewalTimer
+                ? Scheduler.Add(Chance.Milliseconds(0, 0.1), new Step(_process, ring, Runner.Renewal))
+            : Scheduler.Add(
+                _process.Machine.TrueLength(dueTime) + Chance.Milliseconds(0.5, 1.5), new Step(_process, ring, runner));
         return !_isDisposed;
     }
 

@@ -73,6 +73,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     public async Task Term_is_lost_with_its_connection_although_the_thread_pool_is_starved()
     {
         ElectionTerm term = await LeadAsync();
+        using HeldRenewalThread held = new();
         using BlockedPool blocked = new();
         Nodes.Cluster.Kill(1);
         Wait.Until(() => term.RenewEnd() is not null && term.IsLost, "the loss");

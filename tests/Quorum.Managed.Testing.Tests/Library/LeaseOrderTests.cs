@@ -29,7 +29,7 @@ public sealed class LeaseOrderTests : SimulatorFixture
     public async Task Monitor_that_is_woken_by_its_group_finds_the_new_result()
     {
         LeaseGroup group = new(new(), Time);
-        Task<Exception?> found = group.Newest.Replaced.Task.ContinueWith(
+        Task<Exception?> found = group.Newest.Replaced.WaitAsync().ContinueWith(
             _ => group.Newest.Error, CancellationToken.None, TaskContinuationOptions.None, new AtOnceScheduler());
         IOException error = new("The daemon has gone.");
         _ = ((IReconnectingClient<CpgConnection>)group).Ended(error);

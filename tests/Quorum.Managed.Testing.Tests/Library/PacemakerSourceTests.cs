@@ -70,7 +70,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Connection_whose_tracker_is_refused_is_closed()
     {
         Refuses = static (_, _) => CorosyncError.Access;
-        Assert.CatchAsync<QuorumException>(() => LeaderKeyFollower.ConnectAsync(Name, At(1), default));
+        Assert.CatchAsync<QuorumException>(() => LeaderKeyFollower.ConnectAsync(Name, At(1), Time, default));
         await Wait.UntilAsync(() => ConnectionsTo("cmap") == 0, "the end of the connection");
     }
 
@@ -233,8 +233,8 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     [Test]
     public async Task Change_of_the_key_that_overtakes_the_answer_is_not_missed()
     {
-        await using LeaderKeyFollower follower = await LeaderKeyFollower.ConnectAsync(Name, At(1), default);
-        Task heard = follower.Changed;
+        await using LeaderKeyFollower follower = await LeaderKeyFollower.ConnectAsync(Name, At(1), Time, default);
+        (_, Task heard) = await follower.WatchAsync(default);
         bool hasOvertaken = false;
         Refuses = (_, _) =>
         {

@@ -1,4 +1,5 @@
 using Quorum.Managed.TestSupport;
+using Quorum.Managed.TestSupport.Raw;
 
 namespace Quorum.Managed.Tests;
 
@@ -37,21 +38,16 @@ public sealed class LossOrderTests
     [Test]
     public async Task QuorumLost_and_all_work_hear_of_a_loss_although_the_process_can_start_no_thread()
     {
-        string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
-        await using NodeProcess peer = NodeProcess.Start(
-            ["dotnet", program, "threadless"],
-            [
-                new("DOTNET_Thread_DefaultStackSize", "0x20000000"),
-
-                // The runtime would want threads of its own later.
-                new("DOTNET_TieredCompilation", "0"),
-                new("DOTNET_ThreadPool_ThreadsToKeepAlive", "-1"),
-            ],
-            keepOutput: true);
-
-        CommandResult end = await peer.WaitAsync(Wait.Bound);
-
+        CommandResult end = await RunThreadlessAsync();
         Assert.That(end.Output.Trim(), Is.EqualTo("False False\nTrue True"), end.Error);
+    }
+
+    [Test]
+    public async Task Pool_keeps_a_yes_alive_if_the_process_can_start_no_thread()
+    {
+        using RawOldDaemon daemon = new(is2x: false);
+        CommandResult end = await RunThreadlessAsync(daemon.Path);
+        Assert.That(end.Output.Trim(), Is.EqualTo("quorate"), end.Error);
     }
 
     [Test]
@@ -131,6 +127,22 @@ public sealed class LossOrderTests
             time.Jump(5 * Second);
             return end;
         }
+    }
+
+    private static async Task<CommandResult> RunThreadlessAsync(params string[] arguments)
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
+        await using NodeProcess peer = NodeProcess.Start(
+            ["dotnet", program, "threadless", .. arguments],
+            [
+                new("DOTNET_Thread_DefaultStackSize", "0x20000000"),
+
+                // The runtime would want threads of its own later.
+                new("DOTNET_TieredCompilation", "0"),
+                new("DOTNET_ThreadPool_ThreadsToKeepAlive", "-1"),
+            ],
+            keepOutput: true);
+        return await peer.WaitAsync(Wait.Bound);
     }
 
     // Cancelling this token fails, and the error is reported at once, on the same thread.

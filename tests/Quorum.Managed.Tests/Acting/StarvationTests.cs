@@ -35,6 +35,68 @@ public sealed class StarvationTests
         }
     }
 
+    [Test]
+    public void Planned_stop_waits_for_a_full_pool_until_others_may_act()
+    {
+        SharedTerm term = new("billing", new FakeTerm(1, null));
+        using CancellationTokenSource stop = new();
+        using ManualResetEventSlim started = new();
+        int looks = 0;
+        PeriodWork work = new(HangAsync, TimeSpan.FromMilliseconds(1), false, new MonitorClock(), null)
+        {
+            Owner = term,
+
+            // It is asked at each look after the grace.
+            IsDebugged = () => Interlocked.Increment(ref looks) < 0,
+        };
+        Task run = work.RunAsync(term, stop.Token);
+        Assert.That(started.Wait(Wait.Bound));
+        using BlockedPool blocked = new();
+
+        stop.Cancel();
+        Wait.Until(() => Volatile.Read(ref looks) > 1 || run.IsCompleted, "the end of the grace");
+        Assert.That(run.IsCompleted, Is.False);
+
+        term.Lose();
+        Wait.Until(() => run.IsCompleted, "the end of the call");
+        Assert.That(run.Exception?.InnerException, Is.InstanceOf<TimeoutException>());
+
+        Task HangAsync(CancellationToken lost)
+        {
+            started.Set();
+            return new TaskCompletionSource().Task;
+        }
+    }
+
+    // .NET would hand an ordinary await to the pool.
+    [Test]
+    public void Loss_on_a_thread_with_a_SynchronizationContext_needs_no_pool()
+    {
+        SharedTerm term = new("billing", new FakeTerm(1, null));
+        TaskCompletionSource started = new();
+        PeriodWork work = new(HangAsync, TimeSpan.FromMilliseconds(1), false, new MonitorClock(), null) { Owner = term };
+        Task run = work.RunAsync(term, default);
+        Assert.That(started.Task.Wait(Wait.Bound));
+        using BlockedPool blocked = new();
+
+        new Thread(() =>
+        {
+            SynchronizationContext.SetSynchronizationContext(new Context());
+            term.Lose();
+        }).Start();
+
+        Wait.Until(() => run.IsCompleted, "the end of the call");
+        Assert.That(run.Exception?.InnerException, Is.InstanceOf<TimeoutException>());
+
+        Task HangAsync(CancellationToken lost)
+        {
+            started.SetResult();
+            return new TaskCompletionSource().Task;
+        }
+    }
+
+    private sealed class Context : SynchronizationContext;
+
     // A thread of the pool reads the time at which it is said to have come.
     private sealed class Clock(TimeSpan cameAt) : MonitorClock
     {

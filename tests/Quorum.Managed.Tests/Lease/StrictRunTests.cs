@@ -196,7 +196,7 @@ public sealed class StrictRunTests : MonitorFixture
         await PassStepAsync(proofs: false);
         ProofResult before = Daemon.Proof;
         _ = Prove();
-        before.Replaced.SetResult();
+        before.Replaced.Set();
         await Wait.UntilAsync(
             () => monitor.LeaseRemaining == TimeSpan.FromMilliseconds(LeaseScene.Lease), "the renewed lease");
     }

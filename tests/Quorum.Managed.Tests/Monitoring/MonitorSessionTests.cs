@@ -221,7 +221,7 @@ public sealed class MonitorSessionTests
         await _daemon.WaitAnswersAsync(2);
         ProofResult first = _daemon.Proof;
         _daemon.Proof = new(null, null);
-        first.Replaced.SetResult();
+        first.Replaced.Set();
         await _daemon.WaitAnswersAsync(3);
         Assert.That(readings, Is.EqualTo(1));
     }
@@ -262,7 +262,7 @@ public sealed class MonitorSessionTests
         int readings = _daemon.VoteReadings;
         ProofResult first = _daemon.Proof;
         _daemon.Proof = new(first.Proof, null);
-        first.Replaced.SetResult();
+        first.Replaced.Set();
 
         await Wait.UntilAsync(() => _daemon.VoteReadings > readings, "the reading of the votes");
         Quiet.For(Step);

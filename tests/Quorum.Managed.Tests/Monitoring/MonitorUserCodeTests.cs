@@ -57,6 +57,7 @@ public sealed class MonitorUserCodeTests : MonitorFixture
 
     // With the system's clock: the expiry and the callbacks of the token run though no thread of the pool is free.
     [Test]
+    [NonParallelizable]
     public async Task A_loss_is_signalled_though_the_thread_pool_is_starved()
     {
         // A loss before the pool is full shows nothing.
@@ -153,6 +154,7 @@ public sealed class MonitorUserCodeTests : MonitorFixture
         bool? signalled = null;
         Thread main = new(() =>
         {
+            using HeldRenewalThread held = new();
             for (int i = 0; i < 500; i++)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(_ => release.Wait(), null);

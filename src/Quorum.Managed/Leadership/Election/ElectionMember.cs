@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -31,13 +32,14 @@ internal sealed class ElectionMember : IAsyncDisposable
     private readonly ElectionRule _rule;
     private readonly LeaseDurations _durations;
     private readonly ElectionExplainer _explainer;
-    [SuppressMessage("Usage", "CA2213", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
-    private readonly SemaphoreSlim _event = new(0);
     [SuppressMessage("Usage", "CA2213", Justification = "The loops may still use it. Once cancelled, it owns nothing.")]
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
     private volatile Action<IOException>? _reportMemory;
+
+    // Set by the first event after a step of the rule.
+    private Signal _heard = new();
     private Candidacy? _candidacy;
     private TaskCompletionSource<ElectionTerm>? _wanted;
     private ElectionTerm? _term;
@@ -232,27 +234,38 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         try
         {
+            await RenewalThread.Enter(MonitorClock.IsReal(_time));
             Task watching = _pacemaker?.WatchAsync(_group, _stop.Token) ?? Task.CompletedTask;
             Task reading = new ElectionReader(_group, _time, Read, ExtendTerm)
                 .RunAsync(_durations.Own > TimeSpan.Zero ? Tick : Timeout.InfiniteTimeSpan, _stop.Token);
             Task sending = SendLoopAsync(_stop.Token);
             Task first = await Task.WhenAny(reading, sending).ConfigureAwait(false);
+
+            // The following steps need the thread pool, and the work must not wait for that.
+            LoseTerm();
             await _stop.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(reading, sending, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await first.ConfigureAwait(false);
         }
         finally
         {
+            await RenewalThread.Leave();
+
             // The group is disposed first, and each of the three even if a step before it fails.
             await using ConfiguredAsyncDisposable lease = _lease.ConfigureAwait(false);
             using ElectionMemory memory = _memory;
             await using ConfiguredAsyncDisposable group = _group.ConfigureAwait(false);
-            lock (_lock)
-            {
-                // Others may lead after ElectionRule.MaxRemaining: they are told of the end of this connection.
-                _term?.Lose(ElectionReasons.Disconnected);
-                _term = null;
-            }
+            LoseTerm();
+        }
+    }
+
+    // Others may lead after ElectionRule.MaxRemaining: they are told of the end of this connection.
+    private void LoseTerm()
+    {
+        lock (_lock)
+        {
+            _term?.Lose(ElectionReasons.Disconnected);
+            _term = null;
         }
     }
 
@@ -286,20 +299,22 @@ internal sealed class ElectionMember : IAsyncDisposable
                 default:
                     break;
             }
-        }
 
-        _ = _event.Release();
+            _heard.Set();
+        }
     }
 
     private async Task SendLoopAsync(CancellationToken cancellationToken)
     {
         ClaimObstacle obstacles = new(_name, _group, _pacemaker, ReadRing);
-        Task heard = _event.WaitAsync(cancellationToken);
         while (true)
         {
+            cancellationToken.ThrowIfCancellationRequested();
+            await RenewalThread.Enter(MonitorClock.IsReal(_time));
             ElectionMessage? next;
             lock (_lock)
             {
+                _heard = _heard.IsSet ? new() : _heard;
                 (QuorumLease? lease, Moment now) = Renew();
                 if (!_rule.IsCandidate && _term is null && now - _candidateUntil > RejoinTimeout)
                 {
@@ -327,8 +342,7 @@ internal sealed class ElectionMember : IAsyncDisposable
             _explainer.Report(_candidacy?.Reports, obstacle);
             ReportMemory(_reportMemory);
             Task tick = Task.Delay(obstacle is null ? Tick : SendTimeout, _time, cancellationToken);
-            await (await Task.WhenAny(tick, heard).ConfigureAwait(false)).ConfigureAwait(false);
-            heard = heard.IsCompleted ? _event.WaitAsync(cancellationToken) : heard;
+            _ = await Task.WhenAny(tick, _heard.WaitAsync()).ConfigureAwait(false);
         }
     }
 
@@ -362,7 +376,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     }
 
     // The others are told at once when this connection ends, and wait for ElectionRule.MaxRemaining from then. A
-    // starved thread pool would tell this process later. So the connection is checked after the time was read.
+    // loop that is held up would tell this process later. So the connection is checked after the time was read.
     private Moment? EndIfConnected(Moment now) => IsConnected ? _rule.End(now) : null;
 
     private NodeList ReadRing()

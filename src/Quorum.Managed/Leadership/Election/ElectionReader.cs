@@ -1,3 +1,5 @@
+using Quorum.Managed.Ipc;
+
 namespace Quorum.Managed;
 
 // Reads the events of an election's group, and says when none was left to read.
@@ -12,6 +14,7 @@ internal sealed class ElectionReader(
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            await RenewalThread.Enter(MonitorClock.IsReal(time));
 
             // The time is read first: a candidate can join while this process is suspended after the look.
             Moment lookedAt = time.Now();

@@ -16,8 +16,8 @@ internal static class ElectionReasons
         + "to election";
 
     public const string Stalled =
-        "this process could not renew its lease, because it was suspended, had no processor, had used up a CPU limit "
-        + "or a MemoryHigh=, or its thread pool was starved";
+        "this process could not renew its lease, because it was suspended, had no processor, or had used up a CPU "
+        + "limit or a MemoryHigh=";
 
     public const string Joining = "this process has not joined the other candidates yet";
 

@@ -26,7 +26,7 @@ internal sealed class LeaseGroup(CpgConnectionOptions options, TimeProvider time
         if (interval != before?.Length)
         {
             _interval = new Interval(interval);
-            before?.Replaced.SetResult();
+            before?.Replaced.Set();
         }
     }
 
@@ -58,15 +58,24 @@ internal sealed class LeaseGroup(CpgConnectionOptions options, TimeProvider time
     {
         Publish(new ProofResult(null, null));
         PairSender sender = new(connection, time);
-        while (true)
+        try
         {
-            Interval interval = _interval!;
-            if (await sender.StepAsync(interval.Length, interval.Replaced.Task, cancellationToken).ConfigureAwait(false)
-                is { } proof)
+            while (true)
             {
-                _backoff.Reset();
-                Publish(new ProofResult(proof, null));
+                cancellationToken.ThrowIfCancellationRequested();
+                await RenewalThread.Enter(MonitorClock.IsReal(time));
+                Interval interval = _interval!;
+                if (await sender.StepAsync(interval.Length, interval.Replaced.WaitAsync(), cancellationToken)
+                    .ConfigureAwait(false) is { } proof)
+                {
+                    _backoff.Reset();
+                    Publish(new ProofResult(proof, null));
+                }
             }
+        }
+        finally
+        {
+            await RenewalThread.Leave();
         }
     }
 
@@ -84,12 +93,12 @@ internal sealed class LeaseGroup(CpgConnectionOptions options, TimeProvider time
     {
         ProofResult before = _newest;
         _newest = result;
-        before.Replaced.SetResult();
+        before.Replaced.Set();
     }
 
     private sealed record Interval(TimeSpan Length)
     {
-        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public Signal Replaced { get; } = new();
     }
 }
 
@@ -100,6 +109,6 @@ internal sealed class ProofResult(RingProof? proof, Exception? error)
 
     public Exception? Error => error;
 
-    // Completes when the group has a newer result.
-    public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // Set when the group has a newer result.
+    public Signal Replaced { get; } = new();
 }

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Ipc.Tests;
+
+// The process has only one such thread.
+[NonParallelizable]
+public sealed class RenewalThreadTests
+{
+    [Test]
+    public void Timers_ring_in_order_unless_they_were_disposed_or_postponed()
+    {
+        ConcurrentQueue<object?> rung = [];
+        using HeldRenewalThread held = new();
+        using RenewalTimer first = RenewalTimer.Start(rung.Enqueue, "first", TimeSpan.Zero);
+        RenewalTimer disposed = RenewalTimer.Start(rung.Enqueue, "disposed", TimeSpan.Zero);
+        using RenewalTimer postponed = RenewalTimer.Start(rung.Enqueue, "postponed", TimeSpan.Zero);
+        using RenewalTimer last = RenewalTimer.Start(rung.Enqueue, "last", TimeSpan.FromMilliseconds(1));
+        disposed.Dispose();
+        _ = disposed.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        _ = postponed.Change(TimeSpan.FromDays(40), Timeout.InfiniteTimeSpan);
+        held.Dispose();
+
+        Wait.Until(() => rung.Contains("last"), "the last timer");
+        Assert.That(string.Join(' ', rung), Is.EqualTo("first last"));
+    }
+
+    [Test]
+    public async Task Signal_continues_only_a_wait_of_that_thread_there([Values] bool beginsThere)
+    {
+        Signal signal = new();
+        Task<bool> endsThere = WaitAsync();
+        RenewalThread.Post(signal.Set);
+        Assert.That(await Wait.ForAsync(endsThere), Is.EqualTo(beginsThere));
+
+        async Task<bool> WaitAsync()
+        {
+            await RenewalThread.Enter(beginsThere);
+            await signal.WaitAsync().ConfigureAwait(false);
+            bool isThere = RenewalThread.IsCurrent;
+            await RenewalThread.Leave();
+            return isThere;
+        }
+    }
+
+    [Test]
+    public async Task Loop_that_never_waits_lets_others_run()
+    {
+        Signal other = new();
+        Task loop = LoopAsync();
+        RenewalThread.Post(other.Set);
+        await Wait.ForAsync(loop);
+
+        async Task LoopAsync()
+        {
+            while (!other.IsSet)
+            {
+                await RenewalThread.Enter(isWanted: true);
+            }
+
+            await RenewalThread.Leave();
+        }
+    }
+
+    [Test]
+    public void Thread_does_not_sleep_for_an_answer_while_other_loops_are_late()
+    {
+        using HeldRenewalThread held = new();
+        Assert.That(WaitBudget.OfRenewal.Waits, Is.Positive);
+        RenewalThread.Post(static () => { });
+        Wait.Until(static () => WaitBudget.OfRenewal.Waits == 0, "the end of the waiting");
+    }
+}
