@@ -104,6 +104,55 @@ public sealed class MiddlewareAtLossTests
     }
 
     [Test]
+    public async Task Endpoint_that_writes_nothing_after_a_request_timeout_and_a_loss_gets_an_empty_503()
+    {
+        await using WebApplication app = await WebServer.StartAsync(
+            _monitor,
+            app =>
+            {
+                app.UseRequestTimeouts();
+                app.MapGet("/", OutlastAsync).RequireQuorum().WithRequestTimeout(TimeSpan.FromMilliseconds(1));
+            },
+            static services => services.AddRequestTimeouts());
+
+        Assert.That(await GetRefusalAsync(app), Is.Empty);
+
+        async Task OutlastAsync(HttpContext context)
+        {
+            context.Response.Cookies.Append("order", "1");
+            await Task.Delay(Timeout.Infinite, context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _monitor.SetInquorate();
+        }
+    }
+
+    // For the inner guard, the outer one is a middleware that cancels RequestAborted.
+    [Test]
+    public async Task Endpoint_that_writes_nothing_behind_the_guards_of_two_monitors_gets_503(
+        [Values("outer", "inner", "both")] string lost, [Values] bool throws)
+    {
+        using FakeQuorumMonitor inner = new("inner");
+        inner.SetQuorate();
+        await using WebApplication app = await WebServer.StartAsync(
+            _monitor,
+            app => app.MapGroup("").RequireQuorum().MapGet("/", Lose).RequireQuorum(new() { ServiceKey = "inner" }),
+            services => services.AddKeyedSingleton<IQuorumMonitor>("inner", inner));
+
+        Assert.That(await GetRefusalAsync(app), Does.EndWith("\"state\":\"inquorate\"}"));
+
+        void Lose(HttpContext context)
+        {
+            context.Response.Cookies.Append("order", "1");
+            FakeQuorumMonitor[] monitors = lost is "outer" ? [_monitor] : lost is "inner" ? [inner] : [inner, _monitor];
+            Array.ForEach(monitors, static monitor => monitor.SetInquorate());
+            if (throws)
+            {
+                context.RequestAborted.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    [Test]
     public async Task Response_that_had_begun_keeps_its_status([Values(1, 2)] int http)
     {
         await using WebApplication app = await StartAsync(http, isBuffered: false, async context =>
@@ -140,6 +189,17 @@ public sealed class MiddlewareAtLossTests
                 await context.Response.WriteAsync("order");
                 throw new FormatException();
         }
+    }
+
+    // Returns the body of the 503.
+    private static async Task<string> GetRefusalAsync(WebApplication app)
+    {
+        using HttpClient client = WebServer.ClientOf(app);
+        using HttpResponseMessage response = await client.GetAsync(new Uri("/", UriKind.Relative));
+        Assert.That(response.StatusCode, Is.EqualTo(HttpStatusCode.ServiceUnavailable));
+        Assert.That(response.Headers.RetryAfter, Is.Not.Null);
+        Assert.That(response.Headers.Contains("Set-Cookie"), Is.False, "the endpoint's cookie");
+        return await response.Content.ReadAsStringAsync();
     }
 
     // Returns null if the response is aborted.
