@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
@@ -144,6 +145,19 @@ public sealed class UnreadSettingsTests
     {
         Services.AddQuorumMonitor().AddOptions<LeaderElectionSettings>().Configure<Job>(static (_, _) => { });
         Assert.That(await RunAsync(), Is.Empty);
+    }
+
+    [TestCase(TypeArgs = [typeof(RunWhileQuorateOptions)])]
+    [TestCase(TypeArgs = [typeof(RunWhileLeaderOptions)])]
+    [TestCase(TypeArgs = [typeof(QuorumConnectionOptions)])]
+    [TestCase(TypeArgs = [typeof(CorosyncConnectionOptions)])]
+    public async Task Validator_that_the_program_adds_with_TryAdd_runs<T>()
+        where T : class
+    {
+        Services.AddQuorumMonitor().AddLeaderElection("billing");
+        Services.TryAddSingleton<IValidateOptions<T>>(new ValidateOptions<T>("", static _ => false, "refused"));
+        Services.AddOptions<T>().ValidateOnStart();
+        await Assert.ThatAsync(() => RunAsync(), Throws.TypeOf<OptionsValidationException>());
     }
 
     private void Register<T>(Way way, string name = "")
