@@ -182,6 +182,27 @@ public sealed class QuorumExplanationTests
         Assert.That(alone.Remedy, Is.Null, "expected votes do not help beside a device");
     }
 
+    // The device is stopped, hangs, or cannot reach its server.
+    [TestCase(VoteQuorumFlags.None)]
+    [TestCase(VoteQuorumFlags.DeviceRegistered)]
+    [TestCase(VoteQuorumFlags.DeviceRegistered | VoteQuorumFlags.DeviceAlive)]
+    public void Member_on_which_the_device_has_no_vote_is_named(VoteQuorumFlags flags)
+    {
+        const VoteQuorumFlags Casts =
+            VoteQuorumFlags.DeviceRegistered | VoteQuorumFlags.DeviceAlive | VoteQuorumFlags.DeviceCastsVote;
+        Assert.That(TextWith(Casts, flags, Casts, flags), Does.EndWith(
+            "The quorum device gives its vote to this side, but not on node2: check corosync-qdevice there."));
+        Assert.That(TextWith(Casts, flags, flags, flags), Does.Contain("but not on node2 and node3:"));
+        Assert.That(TextWith(Casts, Casts, null, flags), Does.EndWith("gives its vote to this side."));
+
+        static string TextWith(params VoteQuorumFlags?[] ofNodes)
+        {
+            ClusterView view = View("1 1 1 | 1", Casts, device: 1);
+            ClusterNode[] nodes = [.. view.Nodes.Zip(ofNodes, static (node, own) => node with { VoteFlags = own })];
+            return (view with { Nodes = [.. nodes] }).Explain().Text;
+        }
+    }
+
     [Test]
     public void Whole_cluster_that_waits_for_all_needs_the_vote_of_the_device()
     {

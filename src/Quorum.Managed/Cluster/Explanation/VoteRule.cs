@@ -175,7 +175,7 @@ internal sealed class VoteRule(VoteCount count)
         : DeviceVotesFor(left);
 
     // A node decides by the votes that its own device casts.
-    private static bool CastsOn(ClusterNode node) => node.VoteFlags?.HasFlag(VoteQuorumFlags.DeviceCastsVote) != false;
+    public static bool CastsOn(ClusterNode node) => node.VoteFlags?.HasFlag(VoteQuorumFlags.DeviceCastsVote) != false;
 
     // Whether the device's vote can be counted on when nodes come back. Where its algorithm votes for the present
     // members and they have no vote, its server cannot be reached, or another side has the vote.
