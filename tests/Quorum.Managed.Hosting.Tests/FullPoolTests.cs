@@ -90,7 +90,7 @@ public sealed class FullPoolTests
         Action cause = loss switch
         {
             Loss.Cut => () => nodes.Cluster.Partition([1]),
-            Loss.DaemonHangs => () => nodes.Cluster.Freeze(1),
+            Loss.DaemonHangs => () => nodes[1].Inject(SimulatorFault.Hang()),
             Loss.DaemonDies => () => nodes.Cluster.Kill(1),
             _ => () => nodes[1].SetKey(ElectionGroups.NamedByPacemaker(name), null),
         };

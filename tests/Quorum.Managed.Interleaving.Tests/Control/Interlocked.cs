@@ -4,11 +4,10 @@ namespace Quorum.Managed.Ipc.Interleavings;
 internal static class Interlocked
 {
     public static T CompareExchange<T>(ref T location, T value, T comparand)
-        where T : struct, IEquatable<T>
     {
         Schedule.Point();
         T seen = location;
-        location = seen.Equals(comparand) ? value : seen;
+        location = EqualityComparer<T>.Default.Equals(seen, comparand) ? value : seen;
         return seen;
     }
 
