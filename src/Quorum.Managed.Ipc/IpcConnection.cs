@@ -274,6 +274,25 @@ public sealed class IpcConnection : IDisposable
 
     internal void SetOwner(Type owner) => _lifetime.Owner = owner;
 
+    // Whether a running daemon has yet to take a Batch. It would drop that batch if the connection closed now.
+    internal bool HasUntakenBatch()
+    {
+        try
+        {
+            if (!Requests.HasUnconfirmedBatch || !_lifetime.IsUsable || _transport.HasTakenRequests)
+            {
+                return false;
+            }
+
+            _transport.ThrowIfGone(IpcStage.Request);
+            return true;
+        }
+        catch (Exception e) when (e is IpcException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
     private static IpcConnector ConnectorFor(IpcConnectionOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -70,19 +70,19 @@ internal static class RunningNodes
         async Task AddAsync(string prefix)
         {
             int keys = 0;
-            await foreach (CmapKey key in cmap.ListKeysAsync(prefix, cancellationToken).ConfigureAwait(false))
+            await foreach (CmapKey key in
+                cmap.ListOnlyKeysAsync(prefix, Count, cancellationToken).ConfigureAwait(false))
             {
-                if (++keys > ClusterConfiguration.MostKeys)
-                {
-                    throw QuorumErrors.TooManyKeys(prefix, ClusterConfiguration.MostKeys);
-                }
-
                 string number = key.Name[Math.Min(prefix.Length, key.Name.Length)..].Split('.')[0];
                 if (uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
                 {
                     _ = nodes.Add(new NodeId(id));
                 }
             }
+
+            bool Count(string key) => ++keys > ClusterConfiguration.MostKeys
+                ? throw QuorumErrors.TooManyKeys(prefix, ClusterConfiguration.MostKeys)
+                : true;
         }
     }
 }

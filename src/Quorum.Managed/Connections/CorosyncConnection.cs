@@ -15,8 +15,8 @@ namespace Quorum.Managed;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A connection has no thread and no background task of its own. It only works during your calls, and costs nothing
-/// while it is idle.
+/// A connection has no thread and no background task of its own. It only works during your calls, or to clean up after
+/// one that was given up, and costs nothing while it is idle.
 /// </para>
 /// <para>
 /// Thread-safe: any number of threads may call at the same time. Their requests are sent one after the other. Only one
@@ -178,22 +178,33 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     /// Closes the connection. Calls in progress on other threads end with an exception. Any thread may call it, any
     /// number of times.
     /// </summary>
+    /// <remarks>
+    /// If corosync has not yet taken the last messages of a <see cref="CpgConnection"/>, this waits up to 1 s for that.
+    /// </remarks>
     public void Dispose()
     {
         _disposed = true;
-        Close();
+        CallMode.End(CloseAsync(CallMode.Blocking));
     }
 
     /// <inheritdoc cref="Dispose()"/>
     /// <returns>
-    /// Completes at once, except after a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has timed out.
-    /// Then it waits up to 5 s until corosync has taken the join back, so that the process can end without leaving a
-    /// dead member in the group.
+    /// Completes when the connection is closed. After a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has
+    /// timed out, it waits up to 5 s until corosync has taken the join back, so that the process can end without
+    /// leaving a dead member in the group.
     /// </returns>
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        Dispose();
-        return WaitUntilClosedAsync();
+        _disposed = true;
+        await CloseAsync(CallMode.Awaiting(CancellationToken.None)).ConfigureAwait(false);
+        await WaitUntilClosedAsync().ConfigureAwait(false);
+    }
+
+    // For a call that has failed, whose caller must not wait any longer.
+    internal void DisposeWithoutWaiting()
+    {
+        _disposed = true;
+        _ = CloseAsync(CallMode.Awaiting(CancellationToken.None)).AsTask();
     }
 
     // Sends a request and returns the answer. Throws if the daemon refuses the request.
@@ -272,7 +283,11 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     }
 
     // Also ends the daemon's side of the connection.
-    private protected virtual void Close() => Ipc.Dispose();
+    private protected virtual ValueTask CloseAsync(CallMode mode)
+    {
+        Ipc.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     private protected virtual ValueTask WaitUntilClosedAsync() => ValueTask.CompletedTask;
 

@@ -151,6 +151,20 @@ public sealed class CfgConnectionTests() : ServiceFixture("cfg")
         });
     }
 
+    [Test]
+    public async Task Reply_that_has_failed_is_not_sent_as_the_reply_to_a_newer_question()
+    {
+        byte[] tryAgain = Status(13, 6);
+        await UseAsync([[Question, Status(2)], [Question, tryAgain], [Status(2)]], connection =>
+        {
+            connection.TrackStart();
+            connection.Dispatch(DispatchFlags.One);
+            Assert.That(() => connection.ReplyToShutdown(true), Throws.InstanceOf<QuorumRefusedException>());
+            Assert.That(connection.TrackStart, Throws.Nothing);
+            return Task.CompletedTask;
+        });
+    }
+
     // 1: cmap has the key that only 2.x has. 6: it does not tell. 0: there is no cmap.
     [Test]
     public async Task Corosync_2x_and_what_may_be_one_is_not_sent_what_it_could_crash_on(

@@ -31,10 +31,10 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
     }
 
     [Test]
-    public async Task Iterator_is_ended_when_the_enumeration_is([Values] bool async)
+    public async Task Whole_list_is_read_for_a_caller_that_wants_one_key([Values] bool async)
     {
         List<byte[]> requests = await UseAsync(
-            [[Iterator], [Key("a", U32, 4)], [RawCmap.IteratorEnded]],
+            [[Iterator], [Key("a", U32, 4)], [End], [RawCmap.IteratorEnded]],
             async connection =>
             {
                 if (async)
@@ -52,9 +52,27 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
         Assert.That(requests[^1], Is.EqualTo(RawCmap.EndRequest(Handle)));
     }
 
-    // The end of the iterator would wait for the answer once more.
     [Test]
-    public async Task Iterator_is_not_ended_by_a_request_while_the_daemon_owes_an_answer()
+    public async Task Iterator_of_a_failed_listing_is_ended_before_the_next_call_even_after_try_again()
+    {
+        const int TryAgain = 6;
+        List<byte[]> requests = await UseAsync(
+            [
+                [Iterator], [Status(5, TryAgain)], [Status(6, TryAgain)], [RawCmap.IteratorEnded],
+                [RawCmap.NoValue(error: 12)],
+            ],
+            connection =>
+            {
+                Assert.That(() => connection.ListKeys().First(), Throws.InstanceOf<QuorumRefusedException>());
+                Assert.That(connection.GetUInt64("a"), Is.Null);
+                return Task.CompletedTask;
+            });
+        Assert.That(requests[2..4], Is.All.EqualTo(RawCmap.EndRequest(Handle)));
+    }
+
+    // The iterator's end has to wait for the answer, and the caller must not.
+    [Test]
+    public async Task Cancelled_listing_returns_and_sends_nothing_while_the_daemon_owes_an_answer()
     {
         List<byte[]> requests = await UseAsync([[Iterator], []], async connection =>
         {
@@ -77,8 +95,8 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
         byte[] tooLong = RawCmap.NoValue(error: 7);
         await UseAsync(
             [
-                [Iterator], [Key("gone", U32, 4)], [RawCmap.NoValue(error: 12)], [Key("other", U32, 4)], [tooLong],
-                [text], [Key("text", Text, 3)], [text], [End], [RawCmap.IteratorEnded],
+                [Iterator], [Key("gone", U32, 4)], [Key("other", U32, 4)], [Key("text", Text, 3)], [End],
+                [RawCmap.IteratorEnded], [RawCmap.NoValue(error: 12)], [tooLong], [text], [text],
             ],
             async connection => Assert.That(
                 async ? await ListAsync(connection.ListAsync()) : connection.List(),

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cfg;
@@ -23,6 +22,7 @@ public sealed class CfgConnection : CorosyncConnection
 {
     private readonly CfgConnectionOptions _options;
     private readonly ShutdownQuestions _questions;
+    private readonly Tracking<CfgTrackStartRequest, CfgTrackStopRequest> _tracking;
     private DaemonVersion _version;
 
     private CfgConnection(IpcConnection ipc, CfgConnectionOptions options)
@@ -30,6 +30,7 @@ public sealed class CfgConnection : CorosyncConnection
     {
         _options = options;
         _questions = new ShutdownQuestions(this);
+        _tracking = new(this);
     }
 
     /// <summary>
@@ -136,18 +137,19 @@ public sealed class CfgConnection : CorosyncConnection
     public void TrackStart()
     {
         ThrowIfOld(CfgTrackStartRequest.Name);
-        Request<CfgTrackStartRequest, StatusResponse>(default);
+        CallMode.End(_tracking.StartAsync(default, CallMode.Blocking));
     }
 
     /// <inheritdoc cref="TrackStart"/>
-    /// <param name="cancellationToken">Gives up waiting; tracking may still have started.</param>
+    /// <param name="cancellationToken">
+    /// Gives up waiting. If the daemon starts tracking afterwards, the connection stops it again.
+    /// </param>
     /// <returns>Completes when the daemon has confirmed.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async ValueTask TrackStartAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfOld(CfgTrackStartRequest.Name);
-        await RequestAsync<CfgTrackStartRequest, StatusResponse>(default, cancellationToken)
-            .ConfigureAwait(false);
+        await _tracking.StartAsync(default, CallMode.Awaiting(cancellationToken)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -162,18 +164,17 @@ public sealed class CfgConnection : CorosyncConnection
     public void TrackStop()
     {
         ThrowIfOld(CfgTrackStopRequest.Name);
-        Request<CfgTrackStopRequest, StatusResponse>(default);
+        CallMode.End(_tracking.StopAsync(CallMode.Blocking));
     }
 
     /// <inheritdoc cref="TrackStop"/>
-    /// <param name="cancellationToken">Gives up waiting; tracking may still have stopped.</param>
+    /// <param name="cancellationToken">Gives up waiting. Tracking stops anyway.</param>
     /// <returns>Completes when the daemon has confirmed.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async ValueTask TrackStopAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfOld(CfgTrackStopRequest.Name);
-        await RequestAsync<CfgTrackStopRequest, StatusResponse>(default, cancellationToken)
-            .ConfigureAwait(false);
+        await _tracking.StopAsync(CallMode.Awaiting(cancellationToken)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -187,28 +188,24 @@ public sealed class CfgConnection : CorosyncConnection
     /// <exception cref="QuorumRefusedException">
     /// <see cref="CorosyncError.Access"/>: the question has already been decided. libcfg does not report this.
     /// </exception>
-    /// <exception cref="QuorumException">No answer in time; the reply may still count.</exception>
+    /// <exception cref="QuorumException">
+    /// No answer in time. The reply is still sent, unless a newer question arrives first.
+    /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
     /// The daemon went away, as it does right after the last yes, or broke the protocol.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
-    public void ReplyToShutdown(bool allow)
-    {
-        _questions.Take();
-        Request<ReplyToShutdownRequest, StatusResponse>(new(allow));
-    }
+    public void ReplyToShutdown(bool allow) => CallMode.End(_questions.ReplyAsync(allow, CallMode.Blocking));
 
     /// <inheritdoc cref="ReplyToShutdown"/>
     /// <param name="allow">Whether corosync may stop. A single "no" from any client keeps it running.</param>
-    /// <param name="cancellationToken">Gives up waiting; the reply may still count.</param>
+    /// <param name="cancellationToken">
+    /// Gives up waiting. The reply is still sent, unless a newer question arrives first.
+    /// </param>
     /// <returns>Completes when the daemon took the reply.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
-    public async ValueTask ReplyToShutdownAsync(bool allow, CancellationToken cancellationToken = default)
-    {
-        _questions.Take();
-        await RequestAsync<ReplyToShutdownRequest, StatusResponse>(new(allow), cancellationToken)
-            .ConfigureAwait(false);
-    }
+    public ValueTask ReplyToShutdownAsync(bool allow, CancellationToken cancellationToken = default) =>
+        _questions.ReplyAsync(allow, CallMode.Awaiting(cancellationToken));
 
     /// <summary>All questions, in the order in which they come.</summary>
     /// <inheritdoc cref="VoteQuorumConnection.ReadNotificationsAsync" path="/*[not(self::summary)]"/>

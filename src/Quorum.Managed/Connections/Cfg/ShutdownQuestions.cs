@@ -11,9 +11,13 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
     // 1 while the caller has got a question and has not replied to it.
     private int _open;
 
-    public void Take()
+    // How many questions the caller has got.
+    private int _count;
+
+    public async ValueTask ReplyAsync(bool allow, CallMode mode)
     {
         connection.ThrowIfDisposed();
+        int count = Volatile.Read(ref _count);
         if (Interlocked.Exchange(ref _open, 0) == 0)
         {
             throw new InvalidOperationException(
@@ -26,6 +30,10 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
         {
             throw QuorumErrors.Refused<ReplyToShutdownRequest, StatusResponse>(CorosyncError.Access);
         }
+
+        await Cleanup<ReplyToShutdownRequest, StatusResponse>
+            .EndAsync(connection, new(allow), mode, () => IsOvertaken() || Volatile.Read(ref _count) != count)
+            .ConfigureAwait(false);
     }
 
     // Returns null for an unknown event from a newer daemon.
@@ -37,6 +45,7 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
         }
 
         TestShutdownEvent question = connection.Read<TestShutdownEvent>(message);
+        _ = Interlocked.Increment(ref _count);
         Volatile.Write(ref _open, 1);
         return question;
     }

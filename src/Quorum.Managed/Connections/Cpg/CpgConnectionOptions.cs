@@ -40,6 +40,14 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     // The group is shared, but all its members send only short messages. So the smallest rings are enough too.
     internal bool HasShortMessages { get; init; }
 
+    // How long a disposed connection stays open until the daemon has taken its last messages. The library's own
+    // connections do not wait, because their end says all that the other members need to know.
+    internal TimeSpan LingerTime
+    {
+        get => HasPrivateGroup || HasShortMessages ? TimeSpan.Zero : field;
+        init;
+    } = TimeSpan.FromSeconds(1);
+
     internal override void Validate()
     {
         base.Validate();

@@ -12,6 +12,8 @@ internal static class CpgErrors
     public static InvalidOperationException NotJoined() => new(
         "This connection is in no group, and the daemon would silently drop the message. Join before you send.");
 
+    public static InvalidOperationException NothingToLeave() => new("This connection is in no group to leave.");
+
     public static ArgumentException TooManyAtOnce(int count, long size, string parameter) => new(
         $"Cannot send {count} messages with {size} bytes, headers included. One call must have 1 to "
         + $"{CpgConnection.MaxMessagesAtOnce} messages, with at most {WireLimits.CpgMaxMessageSize} bytes.",

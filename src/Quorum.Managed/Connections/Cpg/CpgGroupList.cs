@@ -3,29 +3,37 @@ using Quorum.Managed.Protocol.Cpg;
 
 namespace Quorum.Managed;
 
-// Lists the groups with an iterator of the daemon, which has them ordered by group. The daemon drops the iterator at
-// the end of the connection, so it does not matter when the last request fails.
+// Lists the groups with an iterator of the daemon, which has them ordered by group.
 internal static class CpgGroupList
 {
     public static async ValueTask<IReadOnlyList<CpgGroup>> ReadAsync(CpgConnection connection, CallMode mode)
     {
         connection.ThrowIfDisposed();
-        ulong iterator = (await connection
-            .RequestAsync<CpgIterInitRequest, CpgIterInitResponse>(new(members: true), mode)
+        ulong iterator = (await Cleanup<CpgIterFinalizeRequest, StatusResponse>
+            .BeginAsync<CpgIterInitRequest, CpgIterInitResponse>(
+                connection, new(members: true), static late => new(late.Handle), mode)
             .ConfigureAwait(false)).Handle;
         List<(string Name, List<CpgMember> Members)> groups = [];
-        while (await connection.RequestAsync<CpgIterNextRequest, CpgIterNextResponse>(new(iterator), mode)
-            .ConfigureAwait(false) is { Error: CorosyncError.Ok, Group: { } name } next)
+        try
         {
-            if (groups.Count == 0 || !string.Equals(groups[^1].Name, name, StringComparison.Ordinal))
+            while (await connection.RequestAsync<CpgIterNextRequest, CpgIterNextResponse>(new(iterator), mode)
+                .ConfigureAwait(false) is { Error: CorosyncError.Ok, Group: { } name } next)
             {
-                groups.Add((name, []));
-            }
+                if (groups.Count == 0 || !string.Equals(groups[^1].Name, name, StringComparison.Ordinal))
+                {
+                    groups.Add((name, []));
+                }
 
-            groups[^1].Members.Add(next.Member);
+                groups[^1].Members.Add(next.Member);
+            }
+        }
+        catch
+        {
+            Cleanup<CpgIterFinalizeRequest, StatusResponse>.Start(connection, () => new(iterator));
+            throw;
         }
 
-        await connection.RequestAsync<CpgIterFinalizeRequest, StatusResponse>(new(iterator), mode)
+        await Cleanup<CpgIterFinalizeRequest, StatusResponse>.EndAsync(connection, new(iterator), mode)
             .ConfigureAwait(false);
         return groups.ConvertAll(static group => new CpgGroup(group.Name, group.Members.ToArray()));
     }

@@ -20,6 +20,16 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         }
     };
 
+    // 1 while a thread is between its check for Dispose and the end of its write.
+    private int _isWriting;
+
+    // Call it after the connection was marked as disposed. If it returns false, the daemon has all accepted messages.
+    public bool HasUntakenMessages()
+    {
+        Interlocked.MemoryBarrier();
+        return Volatile.Read(ref _isWriting) == 1 || connection.Ipc.HasUntakenBatch();
+    }
+
     public void Send(ReadOnlySpan<byte> message) => Run(Write(message, CancellationToken.None));
 
     public void Send(IReadOnlyList<ReadOnlyMemory<byte>> messages) => Run(Write(messages, CancellationToken.None));
@@ -68,6 +78,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
     {
         int last = default(CpgLocalGetRequest).WriteTo(buffer[length..]);
         TimeSpan timeout = connection.RequestTimeout;
+        batch.Sender = this;
         batch.SetRequests(
             length + last,
             last,
@@ -106,9 +117,37 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         return new ValueTask(batch, batch.Version);
     }
 
+    private void BeginWriting()
+    {
+        _ = Interlocked.Exchange(ref _isWriting, 1);
+        connection.ThrowIfDisposed();
+    }
+
     // The batch is also the task that the caller awaits.
     private sealed class MessageBatch : Batch
     {
+        public CpgSender? Sender { get; set; }
+
+        public override bool TryStep(RequestChannel channel)
+        {
+            CpgSender sender = Sender!;
+            try
+            {
+                sender.BeginWriting();
+                return base.TryStep(channel);
+            }
+            finally
+            {
+                Volatile.Write(ref sender._isWriting, 0);
+            }
+        }
+
+        public override bool TryReset()
+        {
+            Sender = null;
+            return base.TryReset();
+        }
+
         public override void GetResult(short token)
         {
             ThrowIfPending(token);

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.VoteQuorum;
@@ -22,9 +21,14 @@ namespace Quorum.Managed;
 public sealed class VoteQuorumConnection : CorosyncConnection
 {
     private readonly VoteQuorumCallbacks? _callbacks;
+    private readonly Tracking<VoteQuorumTrackStartRequest, VoteQuorumTrackStopRequest> _tracking;
 
     private VoteQuorumConnection(IpcConnection ipc, VoteQuorumConnectionOptions options)
-        : base(ipc, options, WireLimits.LargestVoteQuorumEventSize) => _callbacks = options.Callbacks;
+        : base(ipc, options, WireLimits.LargestVoteQuorumEventSize)
+    {
+        _callbacks = options.Callbacks;
+        _tracking = new(this);
+    }
 
     /// <summary>
     /// Connects, and waits on this thread until the connection is made (votequorum_initialize(3)).
@@ -80,19 +84,19 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     public void TrackStart(TrackFlags flags, ulong context = 0) =>
-        Request<VoteQuorumTrackStartRequest, StatusResponse>(new(context, flags));
+        CallMode.End(StartTrackingAsync(flags, context, CallMode.Blocking));
 
     /// <inheritdoc cref="TrackStart"/>
     /// <param name="flags">Which notifications. Unknown bits are passed on, as libvotequorum does.</param>
     /// <param name="context">A number of your choice, which comes with each notification. Defaults to 0.</param>
-    /// <param name="cancellationToken">Gives up waiting; tracking may still have started.</param>
+    /// <param name="cancellationToken">
+    /// Gives up waiting. If the daemon starts tracking afterwards, the connection stops it again.
+    /// </param>
     /// <returns>Completes when the daemon has confirmed.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
-    public async ValueTask TrackStartAsync(
+    public ValueTask TrackStartAsync(
         TrackFlags flags, ulong context = 0, CancellationToken cancellationToken = default) =>
-        await this
-            .RequestAsync<VoteQuorumTrackStartRequest, StatusResponse>(new(context, flags), cancellationToken)
-            .ConfigureAwait(false);
+        StartTrackingAsync(flags, context, CallMode.Awaiting(cancellationToken));
 
     /// <summary>
     /// Ends notifications (votequorum_trackstop(3)). Notifications that are already on their way still arrive.
@@ -103,15 +107,14 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// <exception cref="QuorumException">No answer in time.</exception>
     /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
-    public void TrackStop() => Request<VoteQuorumTrackStopRequest, StatusResponse>(default);
+    public void TrackStop() => CallMode.End(_tracking.StopAsync(CallMode.Blocking));
 
     /// <inheritdoc cref="TrackStop"/>
-    /// <param name="cancellationToken">Gives up waiting; tracking may still have stopped.</param>
+    /// <param name="cancellationToken">Gives up waiting. Tracking stops anyway.</param>
     /// <returns>Completes when the daemon has confirmed.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
-    public async ValueTask TrackStopAsync(CancellationToken cancellationToken = default) =>
-        await RequestAsync<VoteQuorumTrackStopRequest, StatusResponse>(default, cancellationToken)
-            .ConfigureAwait(false);
+    public ValueTask TrackStopAsync(CancellationToken cancellationToken = default) =>
+        _tracking.StopAsync(CallMode.Awaiting(cancellationToken));
 
     /// <summary>All notifications, in the order in which they arrive.</summary>
     /// <param name="cancellationToken">Ends the enumeration.</param>
@@ -136,6 +139,20 @@ public sealed class VoteQuorumConnection : CorosyncConnection
         options.Validate();
         return ConnectAsync(
             options, WireLimits.VoteQuorumServiceName, ipc => new VoteQuorumConnection(ipc, options), mode);
+    }
+
+    private async ValueTask StartTrackingAsync(TrackFlags flags, ulong context, CallMode mode)
+    {
+        VoteQuorumTrackStartRequest request = new(context, flags);
+        if (flags.HasFlag(TrackFlags.Changes) || flags.HasFlag(TrackFlags.ChangesOnly))
+        {
+            await _tracking.StartAsync(request, mode).ConfigureAwait(false);
+        }
+        else
+        {
+            // Asking for the current state alone leaves nothing in the daemon.
+            await RequestAsync<VoteQuorumTrackStartRequest, StatusResponse>(request, mode).ConfigureAwait(false);
+        }
     }
 
     private static VoteQuorumInfo? Info(GetInfoResponse response) =>
