@@ -101,16 +101,17 @@ public sealed class ServicesTests(IpcConnectionType transport, bool isNewer)
     {
         await using CmapConnection cmap = await CmapConnection.ConnectAsync(With<CorosyncConnectionOptions>());
         Array.ForEach(["own.b", "own.d", "own.e", "owner"], key => _simulator.SetKey(key, CmapValue.Of(1u)));
-        List<string> seen = [];
-        foreach (CmapKey key in cmap.ListKeys("own."))
+        List<CmapKey> seen = await cmap.ListOnlyKeysAsync("own.", ChangeKeys, CancellationToken.None).ToListAsync();
+        Assert.That(seen.Select(static key => key.Name), Is.EqualTo((string[])["own.b", "own.c", "own.e"]));
+        Assert.That(cmap.ListKeys("zzz"), Is.Empty);
+
+        // Unlike the body of a loop, this runs while the iterator is open.
+        bool ChangeKeys(string listed)
         {
-            seen.Add(key.Name);
             Array.ForEach(["own.b", "own.d"], key => _simulator.SetKey(key, null));
             Array.ForEach(["own.a", "own.c"], key => _simulator.SetKey(key, CmapValue.Of(1u)));
+            return true;
         }
-
-        Assert.That(seen, Is.EqualTo((string[])["own.b", "own.c", "own.e"]));
-        Assert.That(cmap.ListKeys("zzz"), Is.Empty);
     }
 
     [Test]
