@@ -82,10 +82,7 @@ public static class QuorumTelemetry
     {
         if (elsewhere || RenewalThread.IsCurrent)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(
-                static change => CountTransition(change.Monitor, change.State, elsewhere: false),
-                (Monitor: monitor, State: state),
-                preferLocal: false);
+            monitor.Listeners.Post(() => CountTransition(monitor, state, elsewhere: false));
             return;
         }
 

@@ -54,9 +54,17 @@ internal static class BusyProgram
         using (new BlockedPool())
         {
             Console.WriteLine("works");
-            while (Console.ReadLine() == "renew")
+            while (Console.ReadLine() is { } line and not "stop")
             {
-                WaitForRenewals(services.GetRequiredService<IQuorumMonitor>());
+                if (line == "resign")
+                {
+                    _ = services.GetRequiredService<ILeaderElection>().ResignAsync();
+                    Quiet.For(3 * Grace);
+                }
+                else
+                {
+                    WaitForRenewals(services.GetRequiredService<IQuorumMonitor>());
+                }
             }
 
             stopping = host.StopAsync();
@@ -78,7 +86,8 @@ internal static class BusyProgram
             Guard.Live => "Assurance=Live",
             Guard.Lease => "Assurance=Leased",
             Guard.Patient => "MaxStaleness=10m",
-            _ => $"Source={guard}",
+            Guard.Election => "LeaseDuration=1m",
+            _ => "Source=Pacemaker",
         }]);
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Wait.Bound);
         _ = guard is Guard.Election or Guard.Pacemaker

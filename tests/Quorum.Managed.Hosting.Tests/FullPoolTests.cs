@@ -53,6 +53,16 @@ public sealed class FullPoolTests
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "stopped\n")), end.Error);
     });
 
+    [Test]
+    public Task Resignation_does_not_stop_the_host() =>
+        RunAsync(Guard.Election, hasHost: true, static async (program, _, _) =>
+        {
+            await program.WriteLineAsync("resign");
+            await program.WriteLineAsync("stop");
+            CommandResult end = await program.WaitAsync(Wait.Bound);
+            Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "stopped\n")), end.Error);
+        });
+
     [TestCase(Guard.Live)]
     [TestCase(Guard.Lease)]
     public Task Monitor_renews_its_yes_after_another_node_has_left(Guard guard) =>
@@ -100,7 +110,8 @@ public sealed class FullPoolTests
     private static async Task RunAsync(Guard guard, bool hasHost, Func<NodeProcess, SimulatorGroup, string, Task> play)
     {
         string name = "busy-" + Guid.NewGuid().ToString("N");
-        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        await using SimulatorGroup nodes =
+            SimulatorGroup.Start(new SimulatedCluster(3), new() { TokenTimeout = TimeSpan.FromSeconds(5) });
         nodes[1].SetKey(
             ElectionGroups.NamedByPacemaker(name),
             guard == Guard.Pacemaker ? CmapValue.Of("version=1 token=7 since=1") : null);

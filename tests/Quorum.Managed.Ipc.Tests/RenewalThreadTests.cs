@@ -30,13 +30,14 @@ public sealed class RenewalThreadTests
     {
         Signal signal = new();
         Task<bool> endsThere = WaitAsync();
-        RenewalThread.Post(signal.Set);
         Assert.That(await Wait.ForAsync(endsThere), Is.EqualTo(beginsThere));
 
         async Task<bool> WaitAsync()
         {
             await RenewalThread.Enter(beginsThere);
-            await signal.WaitAsync().ConfigureAwait(false);
+            Task set = signal.WaitAsync();
+            RenewalThread.Post(signal.Set);
+            await set.ConfigureAwait(false);
             bool isThere = RenewalThread.IsCurrent;
             await RenewalThread.Leave();
             return isThere;
@@ -66,8 +67,7 @@ public sealed class RenewalThreadTests
     public void Thread_does_not_sleep_for_an_answer_while_other_loops_are_late()
     {
         using HeldRenewalThread held = new();
-        Assert.That(WaitBudget.OfRenewal.Waits, Is.Positive);
         RenewalThread.Post(static () => { });
-        Wait.Until(static () => WaitBudget.OfRenewal.Waits == 0, "the end of the waiting");
+        Wait.Until(static () => WaitBudget.OfRenewal.LongestWait == TimeSpan.Zero, "the end of the waiting");
     }
 }

@@ -12,8 +12,8 @@ internal static class RenewalThread
 {
     public static bool IsCurrent => RenewalTimer.IsRinging;
 
-    // Await it in each round of a loop. It moves the loop to this thread, or lets other loops go first if they are
-    // late. isWanted: false leaves the loop where it is.
+    // Await it in each round of a loop. It moves the loop to this thread, or lets other loops run if this one has
+    // had its turn. isWanted: false leaves the loop where it is.
     public static Entry Enter(bool isWanted) => new(isWanted);
 
     // Await it last when a loop ends, because a user's code may await that end.
@@ -24,7 +24,7 @@ internal static class RenewalThread
 
     public readonly struct Entry(bool isWanted) : INotifyCompletion
     {
-        public bool IsCompleted => !isWanted || (IsCurrent && !RenewalTimer.AreLate);
+        public bool IsCompleted => !isWanted || (IsCurrent && !RenewalTimer.IsTurnOver);
 
         public Entry GetAwaiter() => this;
 

@@ -7,8 +7,11 @@ namespace Quorum.Managed.Ipc;
 // pool. Thread-safe.
 internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITimer
 {
-    // One loop may keep the others waiting for this long: by waiting for a daemon that hangs, or by reading a flood.
+    // A step may sleep for a daemon's answer until another step is this late.
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMilliseconds(10);
+
+    // After this time, a loop that always finds something to do lets the others run.
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(1);
 
     // A start that fails costs much more than a step of a loop.
     private static readonly TimeSpan PauseAfterFailedStart = TimeSpan.FromSeconds(1);
@@ -23,6 +26,7 @@ internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITim
     private static long _lastNumber;
     private static bool _hasThread;
     private static Deadline _nextStart;
+    private static TimeSpan _rangAt;
 
     [ThreadStatic]
     private static bool _isRinging;
@@ -37,7 +41,9 @@ internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITim
     // Whether the calling code runs on the thread.
     public static bool IsRinging => _isRinging;
 
-    // Whether the present step should give way to others.
+    // Only for code that runs on the thread.
+    public static bool IsTurnOver => Now - _rangAt > LongestTurn;
+
     public static bool AreLate
     {
         get
@@ -115,7 +121,8 @@ internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITim
                 return null;
             }
 
-            if (first._due - Now is { Ticks: > 0 } left)
+            _rangAt = Now;
+            if (first._due - _rangAt is { Ticks: > 0 } left)
             {
                 return left;
             }

@@ -27,7 +27,7 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
             _running = true;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        UserCode.Queue(() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false));
     }
 
     void IThreadPoolWorkItem.Execute()

@@ -84,7 +84,8 @@ internal sealed class GraceTimer : IDisposable
         bool isDebugged = _work.IsDebugged() && !_period.IsSimulated;
 
         // While nobody else may act, as at a planned stop, the time in the pool's queue does not count.
-        bool hasWaitedForPool = !_work.HasHost && MonitorClock.IsReal(_work.Time) && now - ServedAt < _work.Grace;
+        bool hasWaitedForPool = !_work.ServiceStopping.IsCancellationRequested
+            && MonitorClock.IsReal(_work.Time) && now - ServedAt < _work.Grace;
         if (isDebugged || (hasWaitedForPool && !_work.RenewAndCheckEnding(_period)))
         {
             _timer?.SetTo(now + Interval);

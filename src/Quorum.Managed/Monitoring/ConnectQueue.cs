@@ -1,3 +1,5 @@
+using Quorum.Managed.Ipc;
+
 namespace Quorum.Managed;
 
 // Lets the monitors of a process connect to a daemon one after the other. If hundreds connected at once, their readings
@@ -23,7 +25,15 @@ internal sealed class ConnectQueue(TimeProvider? time = null)
                 () => QuorumConnection.ConnectAsync(options, cancellationToken).AsTask(), cancellationToken);
             await Task.WhenAny(connecting, Task.Delay(LongestTurn, time ?? TimeProvider.System, cancellationToken))
                 .ConfigureAwait(false);
-            turn.Release();
+            if (RenewalTimer.AreLate)
+            {
+                // A new monitor has much to read. If they came faster than that, they would crowd out the running ones.
+                RenewalThread.Post(() => turn.Release());
+            }
+            else
+            {
+                turn.Release();
+            }
         }
         finally
         {

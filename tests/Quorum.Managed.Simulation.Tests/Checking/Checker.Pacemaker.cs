@@ -12,6 +12,10 @@ internal sealed partial class Checker
         Require(
             session.MayClaim || process.AlwaysElects,
             $"{process} claims the lead without a look for Pacemaker");
+        Require(
+            Now >= process.WellSince || Now - process.StarvedSince < TimeSpan.FromSeconds(2.5)
+                || process.RenewsSince > process.StarvedSince,
+            $"{process} claims the lead, although its pool has long had no thread for the work");
         Require(!session.HasSeenLeader, $"{process} claims the lead beside a leader that Pacemaker has chosen");
         (session.MayClaim, session.HasClaimed, session.Client.HasClaimed) = (false, true, true);
     }

@@ -12,6 +12,8 @@ internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITim
 
     public static bool AreLate => Scheduler.IsBusy && Chance.OneIn(50);
 
+    public static bool IsTurnOver => AreLate;
+
     private Timer Timer => field ??= new(Ring, Runner.RenewalTimer);
 
     public static RenewalTimer Start(TimerCallback callback, object? state, TimeSpan dueTime)

@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
@@ -92,6 +93,31 @@ public sealed class StarvationTests
         {
             started.SetResult();
             return new TaskCompletionSource().Task;
+        }
+    }
+
+    [Test]
+    public void Claim_waits_until_the_pool_has_just_run()
+    {
+        SuspendableTimeProvider time = new();
+        using SemaphoreSlim served = new(0);
+        PoolCheck check = new(time, () => served.Release());
+        for (int election = 0; election < 2; election++)
+        {
+            using (new BlockedPool())
+            {
+                Assert.That((Passes(), Passes()), Is.EqualTo((false, false)));
+            }
+
+            Assert.That(served.Wait(Wait.Bound) && Passes());
+            time.Advance(TimeSpan.FromMinutes(1));
+        }
+
+        bool Passes()
+        {
+            TaskCompletionSource<bool> passes = new();
+            RenewalThread.Post(() => passes.SetResult(check.TryPass()));
+            return passes.Task.Result;
         }
     }
 

@@ -299,7 +299,15 @@ internal sealed class ElectionMember : IAsyncDisposable
                 default:
                     break;
             }
+        }
 
+        WakeSendLoop();
+    }
+
+    private void WakeSendLoop()
+    {
+        lock (_lock)
+        {
             _heard.Set();
         }
     }
@@ -307,6 +315,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     private async Task SendLoopAsync(CancellationToken cancellationToken)
     {
         ClaimObstacle obstacles = new(_name, _group, _pacemaker, ReadRing);
+        PoolCheck pool = new(_time, WakeSendLoop);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -327,11 +336,13 @@ internal sealed class ElectionMember : IAsyncDisposable
                 _explainer.Stepped(now, isCandidate: _wanted is not null);
             }
 
-            QuorumException? obstacle = next is { Kind: ElectionMessageKind.Claim }
+            bool isClaim = next is { Kind: ElectionMessageKind.Claim };
+            QuorumException? obstacle = isClaim
                 ? await obstacles.FindAsync(cancellationToken).ConfigureAwait(false)
                 : null;
             if (next is { } message
-                && (obstacle is not null || !await TrySendAsync(message, cancellationToken).ConfigureAwait(false)))
+                && (obstacle is not null || (isClaim && !pool.TryPass())
+                    || !await TrySendAsync(message, cancellationToken).ConfigureAwait(false)))
             {
                 lock (_lock)
                 {

@@ -1,0 +1,46 @@
+using Quorum.Managed.Ipc;
+
+namespace Quorum.Managed;
+
+// Lets a claim wait for the thread pool, without holding up the candidate's other messages. Work starts on the pool, so
+// a candidate whose pool is stuck would win a term that it cannot use, and keep healthy candidates from leading.
+// Thread-safe. served: called when the pool has run.
+internal sealed class PoolCheck(TimeProvider time, Action served) : IThreadPoolWorkItem
+{
+    // The rule's next step comes within this time. An older sign of life is left over from another election.
+    private static readonly TimeSpan Validity = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private Moment? _servedAt;
+    private bool _isQueued;
+
+    // Returns whether the pool has just run. If not, asks it to.
+    public bool TryPass()
+    {
+        lock (_lock)
+        {
+            if (!RenewalThread.IsCurrent || time.Now() - _servedAt < Validity)
+            {
+                return true;
+            }
+
+            if (!_isQueued)
+            {
+                _isQueued = true;
+                _ = ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            }
+
+            return false;
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (_lock)
+        {
+            (_servedAt, _isQueued) = (time.Now(), false);
+        }
+
+        served();
+    }
+}
