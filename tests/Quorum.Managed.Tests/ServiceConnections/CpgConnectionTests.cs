@@ -193,6 +193,33 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         Assert.That(third.Self, Is.EqualTo(new CpgMember(new NodeId(1), number)));
     }
 
+    [Test]
+    public async Task List_of_groups_that_is_cancelled_halfway_ends_its_iterator_without_another_call()
+    {
+        const ulong Iterator = 77;
+        byte[] member = RawPeer.Response(10, 168, 1).Put(24, 5).Put(32, "group").Put(160, 1).Put(164, 7);
+        Task<RawPeer> halfway = Daemon.ServeAsync(peer =>
+        {
+            AcceptClient(peer);
+            _ = peer.ReadRequest();
+            peer.Respond(RawPeer.Response(9, 32, 1).Put(24, Iterator));
+            _ = peer.ReadRequest();
+            peer.Respond(member);
+        });
+        using CpgConnection connection = await ConnectAsync();
+        using CancellationTokenSource stop = new();
+        Task listing = connection.GetGroupsAsync(stop.Token).AsTask();
+        RawPeer daemon = await halfway;
+        await Wait.UntilAsync(() => daemon.HasRequest, "the request for the second member");
+
+        await stop.CancelAsync();
+        Assert.CatchAsync<OperationCanceledException>(() => listing.WaitAsync(Wait.Bound));
+
+        _ = daemon.ReadRequest();
+        daemon.Respond(member);
+        Assert.That(daemon.ReadRequest(), Is.EqualTo(Bytes(new CpgIterFinalizeRequest(Iterator).WriteTo)));
+    }
+
     private static void AcceptClient(RawPeer peer)
     {
         peer.AcceptSharedMemory();
