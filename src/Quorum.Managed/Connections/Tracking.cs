@@ -8,35 +8,57 @@ internal sealed class Tracking<TStart, TStop>(CorosyncConnection connection)
     where TStart : IWireRequest<StatusResponse>
     where TStop : struct, IWireRequest<StatusResponse>
 {
-    // Whether a caller has been told that tracking is on, since the last call that stops it.
-    private volatile bool _isWanted;
+    // How many calls to stop have been made.
+    private int _stops;
+
+    // The value of _stops when the last start was called whose caller has been told that tracking is on.
+    private volatile int _stopsBeforeStart = -1;
+
+    // The order of the calls counts, because a start can get its answer after a later stop was called.
+    private bool IsWanted => _stopsBeforeStart == Volatile.Read(ref _stops);
 
     public async ValueTask StartAsync(TStart request, CallMode mode)
     {
-        KeptExchange<TStart, StatusResponse> start = new(connection, request) { OnTimelyAnswer = OnStarted };
+        int stops = Volatile.Read(ref _stops);
+        KeptExchange<TStart, StatusResponse> start = new(connection, request)
+        {
+            OnTimelyAnswer = error => OnStarted(error, stops),
+        };
         try
         {
             _ = await start.RunAsync(mode).ConfigureAwait(false);
         }
         catch when (start.IsSent)
         {
-            Cleanup<TStop, StatusResponse>.Start(
-                connection, () => start.Error == CorosyncError.Ok && !_isWanted ? default(TStop) : null);
+            StopLaterIf(() => start.Error == CorosyncError.Ok);
             throw;
         }
     }
 
-    public ValueTask StopAsync(CallMode mode)
+    // A caller that is told to try again does that itself. Its second call would fail if tracking had stopped by then.
+    public async ValueTask StopAsync(CallMode mode)
     {
-        _isWanted = false;
-        return Cleanup<TStop, StatusResponse>.EndAsync(connection, default, mode, isObsolete: () => _isWanted);
+        _ = Interlocked.Increment(ref _stops);
+        KeptExchange<TStop, StatusResponse> stop = new(connection, default);
+        try
+        {
+            _ = await stop.RunAsync(mode).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not QuorumRefusedException)
+        {
+            StopLaterIf(() => !stop.IsSettled);
+            throw;
+        }
     }
 
-    private void OnStarted(CorosyncError error)
+    private void StopLaterIf(Func<bool> isLeftOn) =>
+        Cleanup<TStop, StatusResponse>.Start(connection, () => isLeftOn() && !IsWanted ? default(TStop) : null);
+
+    private void OnStarted(CorosyncError error, int stops)
     {
         if (error is CorosyncError.Ok or CorosyncError.Exist)
         {
-            _isWanted = true;
+            _stopsBeforeStart = Math.Max(_stopsBeforeStart, stops);
         }
     }
 }

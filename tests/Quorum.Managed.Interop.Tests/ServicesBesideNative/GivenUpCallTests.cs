@@ -213,6 +213,20 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         Assert.That((await asking.WaitAsync(Patience)).Error, Does.Contain("error = 10"));
     }
 
+    [Test]
+    public async Task Cancelled_stop_of_tracking_ends_the_start_ahead_of_it()
+    {
+        using VoteQuorumConnection votes = Node.Network.Run(() => VoteQuorumConnection.Connect(PatientOptions.Local));
+        Task start = Task.CompletedTask;
+        await CancelWhilePausedAsync(stop =>
+        {
+            start = votes.TrackStartAsync(TrackFlags.Changes, 0, CancellationToken.None).AsTask();
+            return votes.TrackStopAsync(stop).AsTask();
+        });
+        await start;
+        Assert.That(Assert.Throws<QuorumRefusedException>(votes.TrackStop)!.Error, Is.EqualTo(CorosyncError.NotExist));
+    }
+
     // The end of the connection would count as yes.
     [Test]
     public async Task Cancelled_no_to_a_shutdown_is_sent_once([Values] bool wasSent)

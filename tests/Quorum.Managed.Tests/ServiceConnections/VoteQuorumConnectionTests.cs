@@ -140,6 +140,22 @@ public sealed class VoteQuorumConnectionTests() : ServiceFixture("votequorum")
         }
     }
 
+    // If the connection repeated the request too, the caller's second call would fail with "does not track".
+    [Test]
+    public async Task Stop_that_is_refused_with_try_again_is_left_to_the_caller()
+    {
+        await UseAsync([[Status(0)], [Status(0, 6)], [Status(0)], [Status(0, 12)]], connection =>
+        {
+            connection.TrackStart(TrackFlags.Changes);
+            Assert.That(Refusal(), Is.EqualTo(CorosyncError.TryAgain));
+            Assert.That(connection.TrackStop, Throws.Nothing);
+            Assert.That(Refusal(), Is.EqualTo(CorosyncError.NotExist));
+            return Task.CompletedTask;
+
+            CorosyncError Refusal() => Assert.Throws<QuorumRefusedException>(connection.TrackStop)!.Error;
+        });
+    }
+
     [Test]
     public async Task Dispatch_calls_the_callbacks_in_order_and_skips_what_it_does_not_know()
     {
