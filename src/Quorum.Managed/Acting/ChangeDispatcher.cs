@@ -9,6 +9,8 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
     private readonly Queue<T> _queue = new();
     private bool _running;
 
+    public bool IsRunning => Volatile.Read(ref _running);
+
     public void Post(T change)
     {
         lock (_queue)

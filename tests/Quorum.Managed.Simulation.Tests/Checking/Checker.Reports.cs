@@ -20,13 +20,16 @@ internal sealed partial class Checker
             $"{process} complains of a join that has only just begun");
     }
 
-    // A program that reads an election's error finds the one of which it was told.
+    // A program that reads an election's error finds the one of which it was told. The news takes a thread of the pool.
     private static void CheckError(UserProcess process)
     {
         Exception? told = process.Error;
         process.ReadError = process.Election!.Error is { } error and not NotLeadingException ? error : null;
+        bool isShown = told is null || told != process.Error || Says(process.ReadError, told.Message);
+        process.ErrorDiffersSince = isShown ? null : process.ErrorDiffersSince ?? Now;
         Require(
-            told is null || told != process.Error || Says(process.ReadError, told.Message) || process.Interrupted > 0,
+            process.ErrorDiffersSince is not { } since || !HadTime(process.WellSince, since, Now)
+                || process.Interrupted > 0,
             $"{process} was told of an error that its election does not show");
     }
 

@@ -98,6 +98,9 @@ internal abstract class UserProcess : SimulatedProcess
     // Its last connection for each purpose, and those that the daemon has ended and that have no successor yet.
     public Dictionary<Purpose, Session> Kept { get; } = [];
 
+    // Since then its election has shown another error than the one that it reported last.
+    public Moment? ErrorDiffersSince { get; set; }
+
     public Dictionary<Purpose, Session> Broken { get; } = [];
 
     // What the library's metrics have counted, and what they should count.
@@ -285,8 +288,9 @@ internal abstract class UserProcess : SimulatedProcess
         };
         election?.Status.FailureChanged += error =>
         {
+            Checker.RunsUserCode();
             Checker.ErrorChanged(this, error);
-            Error = error;
+            (Error, ErrorDiffersSince) = (error, null);
         };
     }
 
