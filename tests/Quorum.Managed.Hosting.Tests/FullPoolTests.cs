@@ -90,7 +90,8 @@ public sealed class FullPoolTests
     public Task New_observer_learns_who_leads() =>
         RunAsync(Guard.Pacemaker, hasHost: false, static async (_, nodes, name) =>
         {
-            await using LeaderElection observer = new(name, new() { Connection = PatientOptions.At(nodes[2].Endpoint) });
+            await using LeaderElection observer =
+                new(name, new() { Connection = PatientOptions.At(nodes[2].Endpoint) });
             observer.Start();
             await Wait.UntilAsync(() => observer.Leader?.NodeId == new NodeId(1), "the leader");
         });

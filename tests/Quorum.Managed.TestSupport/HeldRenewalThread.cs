@@ -1,6 +1,6 @@
 namespace Quorum.Managed.TestSupport;
 
-/// <summary>Keeps the library's renewal thread blocked until it is disposed, for all monitors of this process.</summary>
+/// <summary>Keeps the library's renewal thread blocked until it is disposed.</summary>
 public sealed class HeldRenewalThread : IDisposable
 {
     private readonly TaskCompletionSource _end = new();

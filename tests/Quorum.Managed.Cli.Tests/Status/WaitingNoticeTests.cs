@@ -66,7 +66,7 @@ public sealed class WaitingNoticeTests
         Assert.That(WaitingReason.Of(new QuorumSnapshot { State = QuorumState.Quorate }), Is.Null);
 
     [TestCase(QuorumUnknownReason.Settling, "may be outdated")]
-    [TestCase(QuorumUnknownReason.Stale, "does not answer")]
+    [TestCase(QuorumUnknownReason.Stale, "no recent answer")]
     [TestCase(QuorumUnknownReason.Starting, "has not answered yet")]
     [TestCase(QuorumUnknownReason.Disconnected, "there is no connection")]
     public void Reason_of_an_unknown_state_says_what_is_missing(QuorumUnknownReason reason, string text) =>

@@ -3,7 +3,7 @@ namespace Quorum.Managed.Simulation.Tests;
 // Programs whose own work fills their thread pool.
 internal sealed partial class Plot
 {
-    // On a healthy cluster, for longer than any yes, lease or term lasts without a renewal. The leader may die meanwhile.
+    // On a healthy cluster, for longer than any yes, lease or term lasts without a renewal. The leader may die.
     private async Task BusyAsync()
     {
         await Scheduler.Sleep(Chance.Seconds(0, 3));

@@ -7,7 +7,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
-/// <summary>All monitors and elections of a process share the library's threads. These tests use the real clock.</summary>
+/// <summary>All monitors and elections of a process share the library's threads, on the real clock.</summary>
 [NonParallelizable]
 [Category(Lane.Slow)]
 public sealed class SharedThreadsTests : SimulatorFixture

@@ -75,7 +75,8 @@ public sealed class StarvationTests
     {
         SharedTerm term = new("billing", new FakeTerm(1, null));
         TaskCompletionSource started = new();
-        PeriodWork work = new(HangAsync, TimeSpan.FromMilliseconds(1), false, new MonitorClock(), null) { Owner = term };
+        PeriodWork work =
+            new(HangAsync, TimeSpan.FromMilliseconds(1), false, new MonitorClock(), null) { Owner = term };
         Task run = work.RunAsync(term, default);
         Assert.That(started.Task.Wait(Wait.Bound));
         using BlockedPool blocked = new();
