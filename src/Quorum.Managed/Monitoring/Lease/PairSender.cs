@@ -27,8 +27,6 @@ internal sealed class PairSender(CpgConnection connection, TimeProvider time)
             return await TakeAsync(notification, cancellationToken).ConfigureAwait(false);
         }
 
-        // WaitAsync rounds down to milliseconds, and the loop would spin for the rest of the last one.
-        pause = TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds));
         _arrival = _arrival.IsCompleted ? WaitForEventAsync() : _arrival;
         Task woken = Task.WhenAny(_arrival, intervalChanged);
         await woken.WaitAsync(pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
