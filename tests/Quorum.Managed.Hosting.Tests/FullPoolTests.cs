@@ -90,10 +90,14 @@ public sealed class FullPoolTests
     public Task New_observer_learns_who_leads() =>
         RunAsync(Guard.Pacemaker, hasHost: false, static async (_, nodes, name) =>
         {
-            await using LeaderElection observer =
-                new(name, new() { Connection = PatientOptions.At(nodes[2].Endpoint) });
-            observer.Start();
-            await Wait.UntilAsync(() => observer.Leader?.NodeId == new NodeId(1), "the leader");
+            // The first one could hear the notice that a process sends when it loses its term.
+            for (uint node = 2; node <= 3; node++)
+            {
+                await using LeaderElection observer =
+                    new(name, new() { Connection = PatientOptions.At(nodes[node].Endpoint) });
+                observer.Start();
+                await Wait.UntilAsync(() => observer.Leader?.NodeId == new NodeId(1), "the leader");
+            }
         });
 
     private static void Cause(Loss loss, SimulatorGroup nodes, string name)
