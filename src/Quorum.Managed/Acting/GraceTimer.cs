@@ -19,6 +19,9 @@ internal sealed class GraceTimer : IDisposable
     // When the pool first had a thread on which the work could end.
     private readonly Task<Moment> _served;
 
+    // Noted when the grace ends. A moment later, the callers of other overdue work can have filled the queue.
+    private volatile bool _hadBacklog;
+
     public GraceTimer(PeriodWork work, IActingPeriod period)
     {
         _work = work;
@@ -50,8 +53,7 @@ internal sealed class GraceTimer : IDisposable
     public TimeoutException CreateException()
     {
         TimeSpan waited = ServedAt - _began;
-        bool isStarved = (waited > _work.Grace / 2 && waited > StarvationThreshold)
-            || ThreadPool.PendingWorkItemCount > ThreadPool.ThreadCount;
+        bool isStarved = (waited > _work.Grace / 2 && waited > StarvationThreshold) || _hadBacklog;
         return new TimeoutException(
             $"The work still runs {Durations.FormatExact(_work.Grace)} after {_period.Name} ended or it was cancelled. "
             + (isStarved && MonitorClock.IsReal(_work.Time)
@@ -79,6 +81,7 @@ internal sealed class GraceTimer : IDisposable
     private void Check()
     {
         Moment now = _work.Time.Now();
+        _hadBacklog = ThreadPool.PendingWorkItemCount > ThreadPool.ThreadCount;
 
         // Work cannot end while it stands at a breakpoint. A test, however, may wait for just this exception.
         bool isDebugged = _work.IsDebugged() && !_period.IsSimulated;
