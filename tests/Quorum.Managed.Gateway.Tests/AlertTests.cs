@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quorum.Managed.TestSupport;
@@ -74,15 +75,9 @@ public sealed partial class AlertTests : SimulatedFixture
         await UntilAsync(state, $"{Instance(living)} 1", $"{Instance(dead)} -1");
 
         // Another program takes the dead gateway's port, and answers without the gateway's metrics.
-        using HttpListener other = new() { Prefixes = { dead.Address + "/" } };
+        using TcpListener other = new(IPAddress.Loopback, new Uri(dead.Address).Port);
         other.Start();
-        Task answering = Task.Run(async () =>
-        {
-            while (true)
-            {
-                (await other.GetContextAsync()).Response.Close();
-            }
-        });
+        Task answering = AnswerWithNothingAsync(other);
         await UntilAsync("up", $"{Instance(living)} 1", $"{Instance(dead)} 1");
         // The rules have run since.
         await UntilAsync(
@@ -128,6 +123,29 @@ public sealed partial class AlertTests : SimulatedFixture
                         target.TryGetProperty("instant", out JsonElement instant) && instant.GetBoolean()),
                     Is.All.True,
                     panel.GetProperty("title").GetString());
+            }
+        }
+    }
+
+    // HttpListener.Start throws if a client connects at that very moment.
+    private static async Task AnswerWithNothingAsync(TcpListener listener)
+    {
+        while (true)
+        {
+            using TcpClient client = await listener.AcceptTcpClientAsync();
+            using StreamReader request = new(client.GetStream());
+            try
+            {
+                while (await request.ReadLineAsync() is { Length: > 0 })
+                {
+                    // An empty line ends the request.
+                }
+
+                await request.BaseStream.WriteAsync("HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\n"u8.ToArray());
+            }
+            catch (IOException)
+            {
+                // This scrape has timed out.
             }
         }
     }
