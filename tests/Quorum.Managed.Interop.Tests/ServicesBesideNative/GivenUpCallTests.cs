@@ -245,6 +245,22 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         Assert.That((await asking.WaitAsync(Patience)).Error, Does.Contain("error = 10"));
     }
 
+    // A program may give the reply the token that has limited its attempt to finish its work.
+    [Test]
+    public async Task Yes_with_a_cancelled_token_stops_no_daemon_and_a_no_can_follow()
+    {
+        await Node.RunAsync("corosync-cmapctl", "-s", "cfg.shutdown_timeout", "u32", "600000");
+        using CfgConnection cfg = ConnectCfg();
+        cfg.TrackStart();
+        await using NodeProcess asking = Node.Start("corosync-cfgtool", "-H");
+        using CancellationTokenSource limit = new(Patience);
+        cfg.Dispatch(DispatchFlags.One, limit.Token);
+
+        Assert.CatchAsync<OperationCanceledException>(async () => await cfg.ReplyToShutdownAsync(true, Cancelled));
+        cfg.ReplyToShutdown(false);
+        Assert.That((await asking.WaitAsync(Patience)).Error, Does.Contain("error = 10"));
+    }
+
     private CmapConnection ConnectKeys() => Node.Network.Run(() => CmapConnection.Connect(PatientOptions.Local));
 
     private CfgConnection ConnectCfg() => Node.Network.Run(() => CfgConnection.Connect(PatientOptions.Local));

@@ -200,7 +200,8 @@ public sealed class CfgConnection : CorosyncConnection
     /// <inheritdoc cref="ReplyToShutdown"/>
     /// <param name="allow">Whether corosync may stop. A single "no" from any client keeps it running.</param>
     /// <param name="cancellationToken">
-    /// Gives up waiting. The reply is still sent, unless a newer question arrives first.
+    /// Gives up waiting. The reply is still sent, unless a newer question arrives first. If the token is already
+    /// cancelled, a yes is not sent, and you can reply again.
     /// </param>
     /// <returns>Completes when the daemon took the reply.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>

@@ -17,6 +17,12 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
     public async ValueTask ReplyAsync(bool allow, CallMode mode)
     {
         connection.ThrowIfDisposed();
+        if (allow)
+        {
+            // A yes stops corosync, so it must not be sent for a caller that has already given up.
+            mode.CancellationToken.ThrowIfCancellationRequested();
+        }
+
         int count = Volatile.Read(ref _count);
         if (Interlocked.Exchange(ref _open, 0) == 0)
         {
