@@ -3,6 +3,12 @@ namespace Quorum.Managed;
 // Cancels the token of a period or of its work. Running calls can be many, so they share their LossThreads.
 internal static class LossSignal
 {
+    [ThreadStatic]
+    private static int _cancellations;
+
+    // Whether the calling code runs within Cancel, and so holds up the token's other callbacks.
+    public static bool IsCancelling => _cancellations > 0;
+
     // A thread of its own cancels the token and runs its callbacks. The callbacks are user code: they may block, and
     // the thread pool may be starved. The caller may hold a lock, because it does not wait for the thread.
     // PublishedSnapshot.WaitForLoss waits until the token is cancelled.
@@ -48,6 +54,7 @@ internal static class LossSignal
     // The callbacks run on the calling thread.
     public static void Cancel(CancellationTokenSource lost, Action<Exception>? unobservedError)
     {
+        _cancellations++;
         try
         {
             lost.Cancel();
@@ -55,6 +62,10 @@ internal static class LossSignal
         catch (AggregateException e)
         {
             UserCode.Report(unobservedError, e);
+        }
+        finally
+        {
+            _cancellations--;
         }
     }
 }

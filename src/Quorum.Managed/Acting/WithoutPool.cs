@@ -4,24 +4,25 @@ namespace Quorum.Managed;
 
 // Awaiting it continues on the thread that completes the task, and ignores the task's outcome. An ordinary await goes
 // through the thread pool if that thread has a SynchronizationContext, or if the task completes as the await begins.
-// ifCompleted: where to continue if the task has already completed; null for the awaiting thread.
-internal sealed class WithoutPool(Task task, LossThreads? ifCompleted = null) : INotifyCompletion
+// elsewhere: where code that may block continues if the task has already completed, or completes within the
+// cancellation of a token. With null, it stays on that thread.
+internal sealed class WithoutPool(Task task, LossThreads? elsewhere = null) : INotifyCompletion
 {
     // The thread that awaits and the thread that completes both arrive. The second one continues.
     private int _arrivals;
 
-    public bool IsCompleted => ifCompleted is null && task.IsCompleted;
+    public bool IsCompleted => elsewhere is null && task.IsCompleted;
 
     public WithoutPool GetAwaiter() => this;
 
     public void OnCompleted(Action continuation)
     {
         _ = task.ContinueWith(
-            _ => Arrive(continuation, threads: null),
+            _ => Arrive(continuation, LossSignal.IsCancelling ? elsewhere : null),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.DenyChildAttach,
             TaskScheduler.Default);
-        Arrive(continuation, ifCompleted);
+        Arrive(continuation, elsewhere);
     }
 
     // Reading the exception keeps .NET from reporting it as unobserved.

@@ -96,6 +96,38 @@ public sealed class ManyCallsTests
         }
     }
 
+    // The newest callback of a token runs first. This one ends the work, as that of Task.WaitAsync does.
+    [Test]
+    public async Task Caller_that_blocks_holds_up_no_token_that_its_work_has_linked()
+    {
+        Action stop = GiveTerm(Cause.Caller);
+        TaskCompletionSource<CancellationTokenSource> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource graceBegan = new();
+        Task caller = _election.RunWhileLeaderAsync((_, lost) => WorkAsync(lost), null, _stop.Token).ContinueWith(
+            _ => BlockSome(0), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        using CancellationTokenSource linked = await Wait.ForAsync(started.Task);
+
+        await OwnThread.Run(stop);
+        graceBegan.SetResult();
+
+        Wait.Until(() => linked.IsCancellationRequested, "the cancellation of the linked token");
+        _unblock.SetResult();
+        await caller;
+
+        Task WorkAsync(CancellationToken lost)
+        {
+            CancellationTokenSource source = CancellationTokenSource.CreateLinkedTokenSource(lost);
+            TaskCompletionSource ended = new();
+            _ = lost.Register(() =>
+            {
+                graceBegan.Task.Wait(CancellationToken.None);
+                ended.SetResult();
+            });
+            started.SetResult(source);
+            return ended.Task;
+        }
+    }
+
     // On a real clock, the expiry thread of the whole process does this.
     [Test]
     public async Task End_of_a_term_is_watched_once_for_all_calls_and_not_after_the_last()
