@@ -28,7 +28,7 @@ internal sealed class ConnectQueue(TimeProvider? time = null)
             if (RenewalTimer.AreLate)
             {
                 // A new monitor has much to read. If they came faster than that, they would crowd out the running ones.
-                RenewalThread.Post(() => turn.Release());
+                RenewalThread.Post(() => UserCode.Queue(() => turn.Release()));
             }
             else
             {

@@ -27,7 +27,7 @@ internal sealed class PoolCheck(TimeProvider time, Action served) : IThreadPoolW
             if (!_isQueued)
             {
                 _isQueued = true;
-                _ = ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                UserCode.Queue(() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false));
             }
 
             return false;
