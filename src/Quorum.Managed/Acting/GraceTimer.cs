@@ -4,6 +4,10 @@ namespace Quorum.Managed;
 // pool.
 internal sealed class GraceTimer : IDisposable
 {
+    // A lease can end together with the grace. The library has then just queued some events itself, and an idle pool
+    // may have no thread yet.
+    private const int OrdinaryBacklog = 16;
+
     // How often to look again while the work is excused.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
@@ -81,7 +85,7 @@ internal sealed class GraceTimer : IDisposable
     private void Check()
     {
         Moment now = _work.Time.Now();
-        _hadBacklog = ThreadPool.PendingWorkItemCount > ThreadPool.ThreadCount;
+        _hadBacklog = ThreadPool.PendingWorkItemCount > ThreadPool.ThreadCount + OrdinaryBacklog;
 
         // Work cannot end while it stands at a breakpoint. A test, however, may wait for just this exception.
         bool isDebugged = _work.IsDebugged() && !_period.IsSimulated;
