@@ -160,6 +160,34 @@ public sealed class UnreadSettingsTests
         await Assert.ThatAsync(() => RunAsync(), Throws.TypeOf<OptionsValidationException>());
     }
 
+    [Test]
+    public async Task Step_that_the_program_adds_with_TryAdd_makes_its_work_strict()
+    {
+        _builder.Configuration.AddInMemoryCollection([new("Mine:Strict", "true")]);
+        Services.AddQuorumMonitor().AddLeaderElection("billing");
+        Services.TryAddSingleton<IPostConfigureOptions<RunWhileQuorateOptions>>(
+            new PostConfigureOptions<RunWhileQuorateOptions>("", Section.Bind));
+        await RunAsync(static services =>
+            Assert.That(services.GetRequiredService<IOptions<RunWhileQuorateOptions>>().Value.Strict, Is.True));
+    }
+
+    [Test]
+    public async Task Options_that_are_only_validated_are_warned_of()
+    {
+        Services.AddQuorumMonitor().AddOptions<RunWhileQuorateOptions>().Bind(Section).ValidateOnStart();
+        await AssertWarningAsync("RunWhileQuorateOptions is registered");
+    }
+
+    [Test]
+    public async Task Factory_of_a_service_that_takes_other_options_does_not_hide_the_warning()
+    {
+        Services.AddQuorumMonitor();
+        Services.Configure<RunWhileQuorateOptions>(Section).Configure<RunWhileLeaderOptions>(Section);
+        Services.AddKeyedSingleton("mine", static (services, _) =>
+            new Reader<RunWhileLeaderOptions>(services.GetRequiredService<IOptions<RunWhileLeaderOptions>>().Value));
+        await AssertWarningAsync("RunWhileQuorateOptions is registered");
+    }
+
     private void Register<T>(Way way, string name = "")
         where T : class => _ = way switch
         {
