@@ -115,6 +115,11 @@ internal sealed partial class Checker
             bool isAlone = broken.Daemon == daemon && daemon.TroubledUntil <= ended && quiet - ended < Slack;
             bool isNeeded = purpose == Purpose.Board || world.Setup.PacemakerStart is null;
 
+            // An election's monitor ends with the candidacy, and so needs no lease during the election's pause.
+            isNeeded &= purpose != Purpose.Lease || process.MonitorOptions?.Assurance == QuorumAssurance.Leased
+                || process.Kept.GetValueOrDefault(Purpose.Candidacy) is not { } candidacy
+                || (!candidacy.HasEnded && candidacy.MadeAt < ended);
+
             // While corosync does not run, an election tries four times a second.
             TimeSpan? limit = purpose is Purpose.Board or Purpose.Candidacy
                 ? daemon.TroubledUntil <= ended && process is not ExecProcess ? ElectionPause * 2 : null

@@ -118,7 +118,6 @@ internal sealed partial class Checker
     // Whether or not a process there has taken that lease.
     private void CheckWait(Lease lease)
     {
-        TimeSpan known = lease.Client.ConsensusWithin(ReloadSpread).Longest;
         foreach (Ring other in Cluster.Rings)
         {
             if (!other.IsExclusive || !other.IsOlderThan(lease.Ring) || lease.Members.HasAll(other.Entered))
@@ -128,9 +127,20 @@ internal sealed partial class Checker
 
             NoteOverlooked(lease, other);
             Require(
-                other.LeasesEndAt(known) - LeaseMargin < Now || MayOverlook(lease, other),
+                other.LeasesEndAt(ConsensusOfWait(lease, other)) - LeaseMargin < Now || MayOverlook(lease, other),
                 $"{lease.Process} has a lease with {lease.Members}, while others can still have one from {other}");
         }
+    }
+
+    // docs/guarantees.md: a node that has refused longer timeouts waits by its old ones. If it accepts them after it
+    // has left the older ring, that wait does not get longer.
+    private TimeSpan ConsensusOfWait(Lease lease, Ring older)
+    {
+        (Node node, TimeSpan known) = (lease.Process.Node, lease.Client.ConsensusWithin(ReloadSpread).Longest);
+        return older.ConsensusOn(node) is { } own && own < older.Consensus && own < known
+            && node.ExclusiveRings.Exists(next => older.IsOlderThan(next) && next.CommittedAt < node.ReloadedAt)
+            ? own
+            : known;
     }
 
     // Each must name the other, unless one says that its members are changing. The yes of the older ring can be
@@ -138,7 +148,7 @@ internal sealed partial class Checker
     private void CheckApart(Lease older, Lease newer)
     {
         // A monitor that has connected after a reload waits only by the new timeouts.
-        TimeSpan reload = older.Consensus - newer.Client.ConsensusWithin(ReloadSpread).Longest;
+        TimeSpan reload = older.Consensus - ConsensusOfWait(newer, older.Ring);
         Moment olderEnds = reload > TimeSpan.Zero ? older.End - WithDrift(reload) : older.End;
         bool isExcluded = !newer.Members.Has(older.Process.Node.Id) && olderEnds > Now
             && !MayOverlook(newer, older.Ring);

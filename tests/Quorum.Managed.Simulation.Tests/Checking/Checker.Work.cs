@@ -181,8 +181,11 @@ internal sealed partial class Checker
         RunsUserCode();
         UserProcess process = stint.Process;
         stint.ToldAt = Now;
+
+        // The callbacks of finished work run on the pool. While they wait for it, the lost yes can come back.
+        bool hasWaited = Now - process.WellSince < Slack && stint.Client.YesSince > stint.EndedAt;
         Require(
-            stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || MayPause(stint.Client)
+            stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || MayPause(stint.Client) || hasWaited
                 || (process.StoppingSince is not null && process is HostedProcess)
                 || (Now - stint.EndedAt < Slack && (process.StoppingSince is not null || stint.Job.IsCancelling)),
             $"{stint} has finished, and its token is cancelled while all is well");

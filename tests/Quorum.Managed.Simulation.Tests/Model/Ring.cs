@@ -6,6 +6,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class Ring(ulong sequence, NodeSet members)
 {
     private readonly Moment[] _passedAt = new Moment[10];
+    private readonly Dictionary<Node, TimeSpan> _consensusByNode = [];
     private readonly Dictionary<TimeSpan, Moment> _lastPassByConsensus = [];
     private Moment _lastPassAt;
     private Moment _gapEndedAt;
@@ -60,10 +61,14 @@ internal sealed class Ring(ulong sequence, NodeSet members)
         .Select(pass => Moment.Earlier(pass.Value, WholeAt) + (pass.Key < longest ? pass.Key : longest))
         .Aggregate(WholeAt, static (latest, end) => Moment.Later(latest, end));
 
+    // The consensus timeout under which this node last passed on its token; null if it never has.
+    public TimeSpan? ConsensusOn(Node node) => _consensusByNode.TryGetValue(node, out TimeSpan time) ? time : null;
+
     public void NotePassed(Node node)
     {
         (_gapEndedAt, _lastPassAt) = (LastGapAt(node.Timing), Scheduler.Now);
         _passedAt[node.Id] = Scheduler.Now;
+        _consensusByNode[node] = node.Timing.Consensus;
         _lastPassByConsensus[node.Timing.Consensus] = Scheduler.Now;
         WholeAt = _passedAt[members.After(node.Id)];
         Consensus = node.Timing.Consensus > Consensus ? node.Timing.Consensus : Consensus;
