@@ -118,7 +118,7 @@ internal sealed partial class Checker
             // An election's monitor ends with the candidacy, and so needs no lease during the election's pause.
             isNeeded &= purpose != Purpose.Lease || process.MonitorOptions?.Assurance == QuorumAssurance.Leased
                 || process.Kept.GetValueOrDefault(Purpose.Candidacy) is not { } candidacy
-                || (!candidacy.HasEnded && candidacy.MadeAt < ended);
+                || (!candidacy.HasEnded && Now - candidacy.MadeAt > ElectionPause);
 
             // While corosync does not run, an election tries four times a second.
             TimeSpan? limit = purpose is Purpose.Board or Purpose.Candidacy

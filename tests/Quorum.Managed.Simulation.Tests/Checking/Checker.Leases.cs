@@ -132,12 +132,13 @@ internal sealed partial class Checker
         }
     }
 
-    // docs/guarantees.md: a node that has refused longer timeouts waits by its old ones. If it accepts them after it
-    // has left the older ring, that wait does not get longer.
+    // docs/guarantees.md: a node that has refused or missed longer timeouts waits by its old ones. If it accepts them
+    // after it has left the older ring, that wait does not get longer.
     private TimeSpan ConsensusOfWait(Lease lease, Ring older)
     {
-        (Node node, TimeSpan known) = (lease.Process.Node, lease.Client.ConsensusWithin(ReloadSpread).Longest);
-        return older.ConsensusOn(node) is { } own && own < older.Consensus && own < known
+        Node node = lease.Process.Node;
+        (TimeSpan shortest, TimeSpan known) = lease.Client.ConsensusWithin(ReloadSpread);
+        return older.ConsensusOn(node) is { } own && own < older.Consensus && own >= shortest && own < known
             && node.ExclusiveRings.Exists(next => older.IsOlderThan(next) && next.CommittedAt < node.ReloadedAt)
             ? own
             : known;
