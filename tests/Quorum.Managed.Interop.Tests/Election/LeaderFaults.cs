@@ -22,7 +22,7 @@ internal sealed class LeaderFaults(CorosyncCluster cluster, Candidates candidate
             candidates.ReplaceAsync(leader, NodeProcess.Terminate)) { IsInShortRun = true, IsRecorded = true },
         new("its process is killed or crashes", ProcessFault, leader =>
             candidates.ReplaceAsync(leader, NodeProcess.Kill, ClockError)),
-        new("its process hangs", ProcessFault, Now(candidates.Pause), Now(candidates.Resume))
+        new("its process is suspended", ProcessFault, Now(candidates.Pause), Now(candidates.Resume))
         {
             IsInShortRun = true,
             IsRecorded = true,
