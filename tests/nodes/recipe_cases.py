@@ -51,7 +51,7 @@ def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_
         "mixed": f"{exec_} --strict --kill-mode mixed -- NAME",
         "scope": f"{exec_} --strict -- systemd-run --scope NAME",
         "user": f"{exec_} --strict -- runuser -u nobody NAME",
-        "nice": f"{exec_} --strict -- {manual.span('docs/guarantees.md', 'nice')} NAME",
+        "nice": f"{exec_} --strict -- {manual.span('docs/stopping-work.md', 'nice')} NAME",
         "resource": on_this_node(manual.block("docs/pacemaker.md", "systemd:quorum-exec@")),
         "anything": on_this_node(manual.block("docs/pacemaker.md", "binfile=").replace("exec ", "exec --strict ")),
     }

@@ -119,7 +119,7 @@ internal sealed partial class Checker
                     || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
     }
 
-    // docs/guarantees.md, "If cancelled work does not end": a service manager must start such a process again.
+    // docs/stopping-work.md, "If cancelled work does not end": a service manager must start such a process again.
     public static void Exits(UserProcess process, int code)
     {
         ExitPath path = process.ExitPath;

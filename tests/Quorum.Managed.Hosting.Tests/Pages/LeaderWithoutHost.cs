@@ -1,0 +1,32 @@
+using System.Runtime.InteropServices;
+using Quorum.Managed;
+
+namespace Pages;
+
+/// <summary>How a console program leads, hands over at SIGTERM, and ends if its work does not.</summary>
+internal static class LeaderWithoutHost
+{
+    public static async Task RunAsync(Func<Leadership, CancellationToken, Task> work)
+    {
+        using CancellationTokenSource stop = new();
+        using PosixSignalRegistration sigterm = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+        {
+            signal.Cancel = true;
+            stop.Cancel();
+        });
+        await using LeaderElection election = new("billing", new() { LeaseDuration = TimeSpan.FromSeconds(15) });
+        try
+        {
+            await election.RunWhileLeaderAsync(work, cancellationToken: stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The work has ended, and another process can take over.
+        }
+        catch (TimeoutException)
+        {
+            // The work still runs, and must not run beside the next leader.
+            Environment.Exit(1);
+        }
+    }
+}
