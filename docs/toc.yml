@@ -2,19 +2,19 @@
   items:
   - name: Overview
     href: ../README.md
+  - name: Install
+    href: install.md
   - name: The connection
     href: connection.md
   - name: A .NET service
     href: getting-started.md
-  - name: Install
-    href: install.md
-  - name: Guarantees
-    href: guarantees.md
+  - name: Recipes
+    href: recipes.md
   - name: Troubleshooting
     href: troubleshooting.md
 - name: More of the client
   items:
-  - name: Votes, keys and links
+  - name: Members, votes, keys and links
     href: services.md
   - name: Groups
     href: groups.md
@@ -24,30 +24,36 @@
     href: ../src/Quorum.Managed.Ipc/README.md
   - name: libquorum.so.5
     href: from-libquorum.md
-  - name: Containers
-    href: containers.md
 - name: Run work
   items:
   - name: The monitor
     href: monitor.md
-  - name: ASP.NET Core
-    href: aspnetcore.md
   - name: One leader
     href: leader.md
+  - name: ASP.NET Core and health checks
+    href: aspnetcore.md
   - name: With Pacemaker
     href: pacemaker.md
+  - name: Two nodes
+    href: two-nodes.md
   - name: Fencing tokens
     href: fencing-tokens.md
-  - name: quorum exec
-    href: exec.md
   - name: Testing
     href: testing.md
+  - name: quorum exec
+    href: exec.md
+  - name: systemd
+    href: systemd.md
+  - name: Containers and virtual machines
+    href: containers.md
 - name: Operate a cluster
   items:
   - name: The quorum command
     href: command.md
   - name: Take a node down
     href: maintenance.md
+  - name: Add, remove or replace a node
+    href: node-list.md
   - name: quorum-gateway
     href: gateway.md
   - name: Prometheus and Grafana
@@ -58,9 +64,13 @@
     href: upgrading.md
 - name: Reference
   items:
+  - name: Guarantees
+    href: guarantees.md
+  - name: Stopping work
+    href: stopping-work.md
   - name: Settings, logs and metrics
     href: settings.md
-  - name: Times on your cluster
+  - name: Times and pauses
     href: timing.md
   - name: Errors
     href: errors.md

@@ -36,7 +36,7 @@ spec:
           args: [watch, --json, --wait]
           securityContext:
             # Root without capabilities. For another user add runAsUser: 1000 and runAsGroup: 1000 here, and
-            # allow it on the node: docs/errors.md.
+            # allow it on the node: docs/install.md.
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}

@@ -87,6 +87,6 @@ def make_dotnet_programs():
         using Microsoft.Extensions.DependencyInjection;
         using Microsoft.Extensions.Hosting;
         using Microsoft.Extensions.Hosting.Systemd;
-        new HostBuilder().ConfigureServices(services => {manual.span("docs/exec.md", "ISystemdNotifier")})
+        new HostBuilder().ConfigureServices(services => {manual.span("docs/systemd.md", "ISystemdNotifier")})
             .Build().Run();""")
     run("dotnet", "publish", project, "-o", BUILT / "ready", *quick, timeout=None)

@@ -116,7 +116,7 @@ class Cluster:
 
     def delay_starts_of_corosync(self):
         """For a case that has the default lease duration, and counts stops. A corosync that is back before all others
-        have noticed its absence can hold up messages for longer than that lease: see docs/maintenance.md."""
+        have noticed its absence can hold up messages for longer than that lease: see docs/systemd.md."""
         for node in self.nodes:
             node.edit("corosync", "[Service]\nExecStartPre=sleep 3\n")
 

@@ -14,7 +14,7 @@ KINDS = ("exec", "dotnet")
 FILES = {"docker": "compose.yaml", "podman": "billing.container"}
 # The containers have no other mount than /dev/shm, so the nodes mount their shared folder below it.
 SHARED = "/dev/shm/shared"
-MOUNT_CHECK = manual.line("docs/exec.md", "ExecStartPre=") + "\n"
+MOUNT_CHECK = manual.line("docs/systemd.md", "ExecStartPre=") + "\n"
 
 
 def for_each(*choices):
@@ -74,7 +74,7 @@ class Container(Program):
     def make_image(self, kind, variant="elected"):
         if kind == "dotnet":
             self.cluster.everywhere(f"{self.engine} load -i /shared/built/{variant}.tar")
-            self.cluster.everywhere(manual.block("docs/errors.md", "uidgid.uid.1654"))
+            self.cluster.everywhere(manual.block("docs/install.md", "uidgid.uid.1654"))
             return self
         dockerfile = self.files / "Dockerfile"
         if variant == "pacemaker":

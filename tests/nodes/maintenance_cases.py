@@ -1,4 +1,4 @@
-"""What docs/maintenance.md promises for each step."""
+"""What docs/maintenance.md and docs/systemd.md promise for each step."""
 import re
 
 import manual
@@ -7,6 +7,7 @@ from program import Program
 
 UNIT = "quorum-leader@billing"
 PAGE = "docs/maintenance.md"
+UNITS_PAGE = "docs/systemd.md"
 
 STEPS = {
     "upgrade of corosync": lambda node: node.upgrade("corosync"),
@@ -69,10 +70,10 @@ def test_longer_grace_lets_the_program_finish_when_pacemaker_takes_the_lead(clus
         killed.run(standby)
 
     with program.undisturbed():
-        killed.run(manual.block(PAGE, "pcs resource update"))
+        killed.run(manual.block(UNITS_PAGE, "pcs resource update"))
     with program.handover("restart of the unit"):
         for node in cluster.nodes:
-            node.edit(UNIT, manual.block(PAGE, "--grace 80s"))
+            node.edit(UNIT, manual.block(UNITS_PAGE, "--grace 80s"))
             node.run(f"systemctl restart {UNIT}")
     for step in (standby, "pcs resource move billing", "pcs cluster stop; pcs cluster start",
                  "systemctl restart pacemaker", "dpkg -i /srv/pacemaker_*.deb"):
@@ -110,7 +111,7 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
 def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(cluster):
     cluster.boot()
     default = Program(cluster, "quorum-leader@default", 0).enable()
-    longer = Program(cluster, UNIT, 0).enable(manual.block("docs/exec.md", "LEADER_OPTIONS="))
+    longer = Program(cluster, UNIT, 0).enable(manual.lease_duration())
     # The program with the default lease shows that the fault has happened. That depends on when it last renewed.
     for restarts in range(1, 16):
         node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
@@ -157,7 +158,7 @@ def test_quorum_device_outlasts_the_programs_that_need_its_vote(cluster):
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
     cluster.boot()
-    program = Program(cluster, UNIT, stop_time=3).enable(manual.block("docs/exec.md", "LEADER_OPTIONS="))
+    program = Program(cluster, UNIT, stop_time=3).enable(manual.lease_duration())
     with program.undisturbed():
         program.leader().upgrade("pacemaker")
         cluster.start_pacemaker()
@@ -201,7 +202,7 @@ def test_program_finishes_before_all_nodes_shut_down_and_runs_again_when_they_bo
 def test_corosync_waits_for_the_whole_stop_grace_and_no_longer(cluster):
     [node] = cluster.boot(1)
     slow = Program(cluster, "quorum-notify@slow", stop_time=70, ready="systemd-notify --ready").enable()
-    slower = Program(cluster, "quorum-leader@slower", stop_time=95).enable(manual.block(PAGE, "--stop-grace"))
+    slower = Program(cluster, "quorum-leader@slower", stop_time=95).enable(manual.block(UNITS_PAGE, "--stop-grace"))
     hung = Program(cluster, UNIT, stop_time="infinity").enable()
     with slow.restart(node), slower.restart(node), hung.handover("upgrade of corosync", finishes=False):
         node.upgrade("corosync")
@@ -215,8 +216,8 @@ def test_programs_of_every_node_finish_in_each_step(cluster):
     plain = Program(cluster, "quorum-notify@plain", 3, "systemd-notify --ready").enable()
     main = Program(cluster, "quorum-notify@main", 3, "systemd-notify --ready --pid=$$").enable()
     edited = Program(cluster, "quorum-exec@edited", 3).enable()
-    node.edit(edited.unit, manual.block("docs/exec.md", "PartOf="))
-    node.run(manual.span("docs/exec.md", "systemctl enable quorum-exec@").replace("NAME", "edited"))
+    node.edit(edited.unit, manual.block("docs/systemd.md", "PartOf="))
+    node.run(manual.span("docs/systemd.md", "systemctl enable quorum-exec@").replace("NAME", "edited"))
     for each in cluster.nodes:
         edited.until_started(each)
     for step in STEPS.values():
@@ -235,7 +236,7 @@ def test_postgresql_needs_no_recovery_and_loses_no_row(cluster):
     first.run(f"{postgres}/initdb --no-sync /shared/data; echo host all all samenet trust >>/shared/data/pg_hba.conf")
     for node in cluster.nodes:
         node.write("/usr/local/bin/database", f"#!/bin/sh\nexec {postgres}/postgres -D /shared/data -h '*'\n", 755)
-        node.edit(unit, manual.block("docs/exec.md", "LEADER_OPTIONS=") + manual.block("docs/exec.md", "KillSignal="))
+        node.edit(unit, manual.lease_duration() + manual.block("docs/systemd.md", "KillSignal="))
         node.run(f"systemctl enable --now {unit}")
     first.until(f"{psql} -c 'create table confirmed (id uuid)'")
     # Each node has a client that keeps its connection open.

@@ -20,6 +20,11 @@ def span(page, words):
     return _only(re.findall(r"`([^`\n]+)`", (REPOSITORY / page).read_text()), page, words)
 
 
+def lease_duration():
+    """The lines that give quorum-leader@ a lease duration and nothing else."""
+    return block("docs/systemd.md", '--lease-duration 15s"')
+
+
 def _only(texts, page, words):
     found = {text for text in texts if words in text}
     assert len(found) == 1, f"{page} has {len(found)} recipes with '{words}'"

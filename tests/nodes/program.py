@@ -24,7 +24,7 @@ LIKE_AN_AUTOMOUNT = "mount -t tmpfs none /srv/billing"
 
 def mount_data(node):
     """Mounts /root/far as the data, and creates the file that the units look for."""
-    node.run("mount --bind /root/far /srv/billing\n" + manual.block("docs/exec.md", "touch /srv/billing"))
+    node.run("mount --bind /root/far /srv/billing\n" + manual.block("docs/systemd.md", "touch /srv/billing"))
 
 
 def script(log, stop_time, ready="", is_leader=True):

@@ -42,7 +42,7 @@ def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_
             pcs constraint location NAME avoids node2 node3; pcs resource enable NAME"""
 
     exec_ = "systemd-run quorum exec --restart"
-    elected = manual.block("docs/exec.md", "LEADER_OPTIONS=")
+    elected = manual.lease_duration()
     leased = {
         "strict": "systemctl start quorum-exec@NAME",
         "notify": "systemctl start quorum-notify@NAME",
@@ -57,7 +57,7 @@ def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_
     }
     live = {"plain": f"{exec_} -- NAME", "standby": f"{exec_} --pacemaker -- NAME"}
     node.edit("quorum-leader@deaf-leader", elected)
-    node.edit("quorum-leader@deaf-sigint", elected + manual.block("docs/exec.md", "KillSignal="))
+    node.edit("quorum-leader@deaf-sigint", elected + manual.block("docs/systemd.md", "KillSignal="))
     for name, command in (leased | live).items():
         (cluster.shared / name).touch()
         # Both of its processes hold the lock.
@@ -133,7 +133,7 @@ def install_units_with_the_recipe_for_data(cluster, more_lines=""):
     units = UNITS_WITH_DATA.split()
     programs = [Program(cluster, unit, f"3; {reads}", f"{reads}; systemd-notify --ready") for unit in units]
     for unit in units[:-1]:
-        node.edit(unit, manual.block("docs/exec.md", "After=srv-billing.mount") + more_lines)
+        node.edit(unit, manual.block("docs/systemd.md", "After=srv-billing.mount") + more_lines)
     sample = re.sub(r"^#(?=\w+=)", "", (REPOSITORY / "samples/Leader/billing.service").read_text(), flags=re.MULTILINE)
     node.write("/etc/systemd/system/billing.service", sample + more_lines)
     node.run("useradd --system billing; chmod 666 /shared/billing.log")
@@ -154,7 +154,7 @@ def expect_start_only_with_the_data(node, programs):
 def test_units_with_the_recipe_for_data_wait_for_its_mount_and_mount_nothing(cluster):
     node, programs = install_units_with_the_recipe_for_data(cluster)
     # With nothing mounted, the manual's command must not leave its file in the empty folder.
-    assert not node.succeeds(manual.block("docs/exec.md", "touch /srv/billing"))
+    assert not node.succeeds(manual.block("docs/systemd.md", "touch /srv/billing"))
     node.reboot()
     node.run("systemctl restart corosync; quorum wait --timeout 3m")
     expect_start_only_with_the_data(node, programs)
@@ -181,7 +181,7 @@ def test_cron_job_runs_on_the_leader_alone(cluster):
     before, after = manual.block("docs/exec.md", "@cron-leader").split("systemctl edit quorum-leader@cron-leader")
     for node in cluster.nodes:
         node.run(before)
-        node.edit("quorum-leader@cron-leader", manual.block("docs/exec.md", "LEADER_OPTIONS="))
+        node.edit("quorum-leader@cron-leader", manual.lease_duration())
         node.run(after)
         node.write("/usr/local/bin/backup.sh", "#!/bin/sh\nhostname >>/shared/backup.log\n", 755)
         node.write("/etc/cron.d/backup", manual.block("docs/exec.md", "0 3 * * *").replace("0 3", "* *"))

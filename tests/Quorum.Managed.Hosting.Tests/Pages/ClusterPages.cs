@@ -3,7 +3,7 @@ using Quorum.Managed.Protocol;
 
 namespace Pages;
 
-/// <summary>How a program reads votes, keys and links.</summary>
+/// <summary>How a program reads members, votes, keys and links.</summary>
 internal static class ClusterPages
 {
     public static void ReadEachService()
@@ -25,10 +25,13 @@ internal static class ClusterPages
     public static async Task ReadTheClusterAsync()
     {
         ClusterView cluster = await ClusterView.ReadAsync();
-        Console.WriteLine(cluster.Explain().Text);
+        Console.WriteLine($"This is node {cluster.LocalNode} of the cluster {cluster.ClusterName}.");
         foreach (ClusterNode node in cluster.Nodes)
         {
-            Console.WriteLine($"{node.Name}: {node.State}");
+            string here = node.IsLocal ? " (this node)" : "";
+            Console.WriteLine($"{node.Id}: {node.Name} at {string.Join(", ", node.Addresses)}, {node.State}{here}");
         }
+
+        Console.WriteLine(cluster.Explain().Text);
     }
 }

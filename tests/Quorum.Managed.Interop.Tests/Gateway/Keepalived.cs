@@ -13,7 +13,7 @@ internal static class Keepalived
     /// <summary>The state file that it tracks. Each node has a /run of its own.</summary>
     public const string StateFile = "/run/keepalived-quorum/state";
 
-    private const string Heading = "\n## keepalived\n";
+    private const string Heading = "\n## Hold an address only while quorate\n";
 
     /// <summary>Ignores the test where keepalived or systemd-tmpfiles is missing. On CI it fails.</summary>
     public static void Require()

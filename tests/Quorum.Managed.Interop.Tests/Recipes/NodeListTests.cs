@@ -4,7 +4,7 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Recipes;
 
 /// <summary>
-/// The steps of "Change the node list" in docs/maintenance.md, at corosync's own timing. Each node has a candidate and
+/// The steps of docs/node-list.md, at corosync's own timing. Each node has a candidate and
 /// a strict writer, whose programs ignore SIGTERM.
 /// </summary>
 /// <remarks>

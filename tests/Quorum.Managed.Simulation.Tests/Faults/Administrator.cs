@@ -5,7 +5,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal readonly record struct Slip(TimeSpan NoticedAfter, NodeSet Refusing = default, NodeSet Forgotten = default);
 
 // Adds, removes and replaces nodes. Each change begins at once, whatever the state of the cluster, but only after every
-// node has taken the change before: docs/maintenance.md, "Change the node list".
+// node has taken the change before: docs/node-list.md.
 internal sealed class Administrator(World world)
 {
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);

@@ -5,7 +5,7 @@ internal sealed partial class Plot
 {
     private Administrator Administrator => world.Administrator;
 
-    // The steps of docs/maintenance.md. The leader's work goes on if its lease duration is long enough.
+    // The steps of docs/node-list.md. The leader's work goes on if its lease duration is long enough.
     private async Task ResizeAsync()
     {
         await CalmAsync();
