@@ -117,13 +117,16 @@ internal sealed partial class Checker
         Require(
             client.IsElection
                 || open <= (isLeased ? 3 : 1) + (options.IncludeNames ? 1 : 0) + (options.IncludeVotes ? 1 : 0)
-                    + RepairReadings(client),
+                    + Math.Sign(RepairReadings(client)),
             $"the monitor of {process} keeps {open} connections while all is well");
     }
 
-    // In 5 s. A monitor that is quorate only by lowered expected votes reads the node list every 10 s.
-    private int RepairReadings(Client client) => client.Published is { Snapshot.IsExclusive: false }
-        && Cluster.Configuration.Option is not (VoteOption.TwoNode or VoteOption.Device) ? 1 : 0;
+    // In 5 s. A monitor that is quorate only by lowered expected votes reads the node list every 10 s, or each
+    // second if its node has refused a reload.
+    private int RepairReadings(Client client) => client.Published is not { Snapshot.IsExclusive: false }
+        || Cluster.Configuration.Option is VoteOption.TwoNode or VoteOption.Device ? 0
+        : client.Process.Node.Daemon!.HasRefused ? 6
+        : 1;
 
     // In 5 s. A lease sends pairs of messages, reads three timeouts for each, and asks corosync after each and twice in
     // between. It also reads the timeouts up to three times a second, and the node list every 10 s. IncludeNames reads

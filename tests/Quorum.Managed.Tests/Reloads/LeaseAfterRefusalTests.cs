@@ -46,6 +46,35 @@ public sealed class LeaseAfterRefusalTests
         Assert.That(evaluator.Snapshot.UnknownReason, Is.EqualTo(reason));
     }
 
+    // Two of four nodes are dead, and only this node refuses the list without node 4. The other node's reload makes it
+    // expect three votes, so it is quorate already, and corosync reports nothing when its file is corrected.
+    [Test]
+    public async Task Monitor_has_its_fencing_token_a_second_after_a_refused_shorter_list_is_corrected()
+    {
+        SuspendableTimeProvider time = new();
+        QuorumEvaluator evaluator = await RefuseShorterListAsync(time, LeaseScene.Nodes(1, 2));
+        Assert.That(evaluator.Snapshot, Has.Property("IsQuorate").True.And.Property("IsExclusive").False);
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        if (evaluator.Plan.ReadConfiguration)
+        {
+            evaluator.ConfigurationRead(await ReadAsync("three"));
+        }
+
+        evaluator.Answered(true, time.Now(), evaluator.Notifications);
+        Assert.That(evaluator.Snapshot.FencingToken, Is.EqualTo(9));
+    }
+
+    [Test]
+    public async Task Monitor_that_keeps_its_fencing_token_after_a_refusal_does_not_read_the_list_again()
+    {
+        SuspendableTimeProvider time = new();
+        QuorumEvaluator evaluator = await RefuseShorterListAsync(time, LeaseScene.Nodes(1, 2, 3));
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.That(evaluator.Plan.ReadConfiguration, Is.False);
+    }
+
     // The other nodes have added node 4. It can have a lease, or lead for its lease duration.
     [Test]
     public async Task Node_that_has_refused_a_longer_list_waits_although_all_nodes_that_it_lists_are_members()
@@ -92,6 +121,18 @@ public sealed class LeaseAfterRefusalTests
         QuorumLease lease = new(scene.Ring, scene.Now.Members, reported + TimeSpan.FromHours(1), outside);
         return Enumerable.Range(0, 2 * Duration).First(
             seconds => rule.Step(reported + TimeSpan.FromSeconds(seconds), lease)?.Kind == ElectionMessageKind.Claim);
+    }
+
+    // A monitor without a lease has read the list of four nodes. These members are quorate after the refusal.
+    private async Task<QuorumEvaluator> RefuseShorterListAsync(TimeProvider time, NodeList members)
+    {
+        QuorumEvaluator evaluator = new(new() { Assurance = QuorumAssurance.None }, time);
+        evaluator.Connected(time.Now());
+        evaluator.ConfigurationRead(await ReadAsync("four"));
+        evaluator.Notified(new QuorumChanged(true, new RingId(new NodeId(1), 9), members), time.Now());
+        evaluator.ConfigurationRead(await ReadAsync("four-expecting-three-refused-without-node4"));
+        evaluator.Answered(true, time.Now(), evaluator.Notifications);
+        return evaluator;
     }
 
     // The monitor has read each of these in turn. Then it gets a ring of the first nodes.
