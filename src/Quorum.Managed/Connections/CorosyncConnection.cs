@@ -228,10 +228,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         TRequest request, Func<TResponse, TResult> select, CancellationToken cancellationToken)
         where TRequest : IWireRequest<TResponse>
         where TResponse : IWireResponse<TResponse> => AwaitedRequest<TRequest, TResponse, TResult>.Start(
-            Ipc,
-            request,
-            select,
-            new RequestLimits(Deadline.After(RequestTimeout), RequestTimeout, Ipc.Address, cancellationToken));
+            Ipc, request, select, LimitsOfRequest(cancellationToken));
 
     internal ValueTask<TResponse> RequestAsync<TRequest, TResponse>(
         TRequest request, CancellationToken cancellationToken)
@@ -244,6 +241,31 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         where TResponse : IWireResponse<TResponse> => mode.IsBlocking
             ? new(Request<TRequest, TResponse>(request))
             : RequestAsync<TRequest, TResponse>(request, mode.CancellationToken);
+
+    // Runs a request that belongs to no pool, and whose limits are set.
+    internal async ValueTask RunAsync(PendingRequest request, CallMode mode)
+    {
+        try
+        {
+            if (mode.IsBlocking)
+            {
+                Ipc.Requests.Run(request);
+            }
+            else
+            {
+                Ipc.Requests.Start(request);
+                await new ValueTask(request, request.Version).ConfigureAwait(false);
+            }
+        }
+        catch (IpcException e)
+        {
+            throw QuorumErrors.FromIpc(e);
+        }
+    }
+
+    // The limits of a request that begins now.
+    internal RequestLimits LimitsOfRequest(CancellationToken cancellationToken) =>
+        new(Deadline.After(RequestTimeout), RequestTimeout, Ipc.Address, cancellationToken);
 
     internal static TResponse Accept<TRequest, TResponse>(TResponse response)
         where TRequest : IWireRequest<TResponse>

@@ -9,6 +9,13 @@ internal sealed class KeptExchange<TRequest, TResponse>(CorosyncConnection conne
     where TRequest : IWireRequest<TResponse>
     where TResponse : IWireResponse<TResponse>
 {
+    // Called right before the request is sent, when all earlier requests have their answers. It throws if the request
+    // may no longer be sent.
+    public Action? ThrowIfForbidden { get; init; }
+
+    // Called when the answer comes, even if the caller has given up, and before the next request is sent.
+    public Action<CorosyncError>? OnAnswer { get; init; }
+
     // Called if the answer comes while the caller still waits, and before the next request is sent.
     public Action<CorosyncError>? OnTimelyAnswer { get; init; }
 
@@ -23,31 +30,16 @@ internal sealed class KeptExchange<TRequest, TResponse>(CorosyncConnection conne
     // Does the same as CorosyncConnection.RequestAsync.
     public async ValueTask<TResponse> RunAsync(CallMode mode)
     {
-        SetLimits(connection.RequestTimeout, mode.CancellationToken);
-        try
-        {
-            if (mode.IsBlocking)
-            {
-                connection.Ipc.Requests.Run(this);
-            }
-            else
-            {
-                connection.Ipc.Requests.Start(this);
-                await new ValueTask(this, Version).ConfigureAwait(false);
-            }
-        }
-        catch (IpcException e)
-        {
-            throw QuorumErrors.FromIpc(e);
-        }
-
+        this.Write<TRequest, TResponse>(request, connection.LimitsOfRequest(mode.CancellationToken));
+        await connection.RunAsync(this, mode).ConfigureAwait(false);
         return CorosyncConnection.Accept<TRequest, TResponse>(Response!);
     }
 
-    // Sends the request for nobody who waits. Returns false while the daemon takes no requests.
+    // Sends the request as a step of another one, which has the limits. Returns false if it cannot be sent yet.
     public bool TrySend(RequestChannel channel)
     {
-        SetLimits(Timeout.InfiniteTimeSpan, CancellationToken.None);
+        this.Write<TRequest, TResponse>(
+            request, new RequestLimits(Deadline.Never, Timeout.InfiniteTimeSpan, connection.Address));
         _ = TryStep(channel);
         return IsSent;
     }
@@ -56,11 +48,7 @@ internal sealed class KeptExchange<TRequest, TResponse>(CorosyncConnection conne
     {
         if (!IsSent)
         {
-            _ = base.TryStep(channel);
-            if (IsSent)
-            {
-                channel.TakeLateAnswer = TryTakeAnswer;
-            }
+            SendIfClear(channel);
         }
         else if (TryTakeAnswer(channel))
         {
@@ -71,8 +59,22 @@ internal sealed class KeptExchange<TRequest, TResponse>(CorosyncConnection conne
         return false;
     }
 
-    private void SetLimits(TimeSpan timeout, CancellationToken cancellationToken) => this.Write<TRequest, TResponse>(
-        request, new RequestLimits(Deadline.After(timeout), timeout, connection.Address, cancellationToken));
+    private void SendIfClear(RequestChannel channel)
+    {
+        channel.ThrowIfUnusable();
+        ThrowIfGivenUp(channel);
+        if (!channel.TryClear())
+        {
+            return;
+        }
+
+        ThrowIfForbidden?.Invoke();
+        _ = base.TryStep(channel);
+        if (IsSent)
+        {
+            channel.TakeLateAnswer = TryTakeAnswer;
+        }
+    }
 
     private bool TryTakeAnswer(RequestChannel channel)
     {
@@ -84,6 +86,7 @@ internal sealed class KeptExchange<TRequest, TResponse>(CorosyncConnection conne
         channel.TakeLateAnswer = null;
         Response = connection.Ipc.Read<TRequest, TResponse>(Answer.Span);
         Error = Response.Error;
+        OnAnswer?.Invoke(Response.Error);
         return true;
     }
 }

@@ -87,6 +87,17 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
         Assert.That(requests, Has.Count.EqualTo(2));
     }
 
+    [Test]
+    public async Task Listing_that_the_daemon_refuses_asks_for_no_key_and_ends_no_iterator()
+    {
+        await UseAsync([[RawPeer.Response(4, 32, 8)], [RawCmap.NoValue(error: 12)]], connection =>
+        {
+            Assert.That(() => connection.ListKeys().First(), Throws.InstanceOf<QuorumRefusedException>());
+            Assert.That(connection.GetUInt64("a"), Is.Null);
+            return Task.CompletedTask;
+        });
+    }
+
     // The first key is gone when its value is asked for, and the second one has become a text.
     [Test]
     public async Task Values_are_listed_with_their_keys_and_those_that_go_away_are_left_out([Values] bool async)
