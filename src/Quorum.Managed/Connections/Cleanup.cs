@@ -6,8 +6,8 @@ namespace Quorum.Managed;
 // Ends what a failed call has left in the daemon, such as an iterator or a tracker. TRequest is the request that ends
 // it. Nobody awaits a cleanup. It stands in the connection's queue before the failed call returns, so it comes before
 // the caller's next request. It waits for as long as the daemon hangs, and ends with the connection at the latest.
-internal sealed class Cleanup<TRequest, TResponse>(CorosyncConnection connection, Func<TRequest?> decide)
-    : PendingRequest
+internal sealed class Cleanup<TRequest, TResponse>(
+    CorosyncConnection connection, Func<TRequest?> decide, Action<CorosyncError>? onAnswer) : PendingRequest
     where TRequest : struct, IWireRequest<TResponse>
     where TResponse : IWireResponse<TResponse>
 {
@@ -22,9 +22,10 @@ internal sealed class Cleanup<TRequest, TResponse>(CorosyncConnection connection
     public override bool IsSent => _last is not null;
 
     // decide returns the request, or null if there is nothing to end. It is called after the daemon has answered all
-    // earlier requests, and while no other request can be sent.
-    public static void Start(CorosyncConnection connection, Func<TRequest?> decide) =>
-        connection.Ipc.Requests.Start(new Cleanup<TRequest, TResponse>(connection, decide)
+    // earlier requests, and while no other request can be sent. onAnswer gets the answer to each attempt.
+    public static void Start(
+        CorosyncConnection connection, Func<TRequest?> decide, Action<CorosyncError>? onAnswer = null) =>
+        connection.Ipc.Requests.Start(new Cleanup<TRequest, TResponse>(connection, decide, onAnswer)
         {
             Limits = new RequestLimits(Deadline.Never, Timeout.InfiniteTimeSpan, connection.Address),
         });
@@ -47,9 +48,8 @@ internal sealed class Cleanup<TRequest, TResponse>(CorosyncConnection connection
         }
     }
 
-    // Runs a request that ends something. If the caller gives up, the daemon still gets it, unless it is obsolete.
-    public static async ValueTask EndAsync(
-        CorosyncConnection connection, TRequest request, CallMode mode, Func<bool>? isObsolete = null)
+    // Runs a request that ends something. If the caller gives up, the daemon still gets it.
+    public static async ValueTask EndAsync(CorosyncConnection connection, TRequest request, CallMode mode)
     {
         KeptExchange<TRequest, TResponse> end = new(connection, request);
         try
@@ -58,7 +58,7 @@ internal sealed class Cleanup<TRequest, TResponse>(CorosyncConnection connection
         }
         catch
         {
-            Start(connection, () => end.IsSettled || isObsolete?.Invoke() == true ? null : request);
+            Start(connection, () => end.IsSettled ? null : request);
             throw;
         }
     }
@@ -78,7 +78,7 @@ internal sealed class Cleanup<TRequest, TResponse>(CorosyncConnection connection
 
         if (_nextAttempt.IsPast)
         {
-            KeptExchange<TRequest, TResponse> attempt = new(connection, request);
+            KeptExchange<TRequest, TResponse> attempt = new(connection, request) { OnAnswer = onAnswer };
             if (attempt.TrySend(channel))
             {
                 _last = attempt;

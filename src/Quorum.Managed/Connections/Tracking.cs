@@ -14,6 +14,11 @@ internal sealed class Tracking<TStart, TStop>(CorosyncConnection connection)
     // The value of _stops when the last start was called whose caller has been told that tracking is on.
     private volatile int _stopsBeforeStart = -1;
 
+    private volatile bool _hasStopped;
+
+    // Whether the daemon has carried out a stop, and no start since. It does not matter whether their callers waited.
+    public bool HasStopped => _hasStopped;
+
     // The order of the calls counts, because a start can get its answer after a later stop was called.
     private bool IsWanted => _stopsBeforeStart == Volatile.Read(ref _stops);
 
@@ -22,6 +27,7 @@ internal sealed class Tracking<TStart, TStop>(CorosyncConnection connection)
         int stops = Volatile.Read(ref _stops);
         KeptExchange<TStart, StatusResponse> start = new(connection, request)
         {
+            OnAnswer = error => _hasStopped &= error != CorosyncError.Ok,
             OnTimelyAnswer = error => OnStarted(error, stops),
         };
         try
@@ -39,7 +45,7 @@ internal sealed class Tracking<TStart, TStop>(CorosyncConnection connection)
     public async ValueTask StopAsync(CallMode mode)
     {
         _ = Interlocked.Increment(ref _stops);
-        KeptExchange<TStop, StatusResponse> stop = new(connection, default);
+        KeptExchange<TStop, StatusResponse> stop = new(connection, default) { OnAnswer = OnStopAnswered };
         try
         {
             _ = await stop.RunAsync(mode).ConfigureAwait(false);
@@ -51,8 +57,10 @@ internal sealed class Tracking<TStart, TStop>(CorosyncConnection connection)
         }
     }
 
-    private void StopLaterIf(Func<bool> isLeftOn) =>
-        Cleanup<TStop, StatusResponse>.Start(connection, () => isLeftOn() && !IsWanted ? default(TStop) : null);
+    private void StopLaterIf(Func<bool> isLeftOn) => Cleanup<TStop, StatusResponse>.Start(
+        connection, () => isLeftOn() && !IsWanted ? default(TStop) : null, OnStopAnswered);
+
+    private void OnStopAnswered(CorosyncError error) => _hasStopped |= error == CorosyncError.Ok;
 
     private void OnStarted(CorosyncError error, int stops)
     {

@@ -8,6 +8,8 @@ namespace Quorum.Managed.Interop.Tests.ServicesBesideNative;
 [TestFixture(ClusterIpc.Socket)]
 public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
 {
+    private const string NoStop = "corosync 3.1.2 never answers a stop of tracking.";
+
     private CorosyncCluster _cluster = null!;
 
     private CorosyncNode Node => _cluster.Node(1);
@@ -85,6 +87,77 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
         Assert.That((await asking.WaitAsync(Patience)).Error, Is.Empty);
     }
 
+    [Test]
+    [NotWith(Surroundings.Bullseye, NoStop)]
+    public Task Yes_after_a_stop_of_tracking_does_not_overrule_another_client([Values] bool readsFirst) =>
+        AssertOtherClientDecidesAsync(async cfg =>
+        {
+            if (readsFirst)
+            {
+                await QuestionAsync(cfg);
+            }
+
+            cfg.TrackStop();
+            if (!readsFirst)
+            {
+                await QuestionAsync(cfg);
+            }
+
+            cfg.ReplyToShutdown(allow: true);
+        });
+
+    [Test]
+    [NotWith(Surroundings.Bullseye, NoStop)]
+    public Task Yes_behind_a_cancelled_stop_of_tracking_does_not_overrule_another_client([Values] bool wasSent) =>
+        AssertOtherClientDecidesAsync(async cfg =>
+        {
+            await QuestionAsync(cfg);
+            using CancellationTokenSource stop = new();
+            await _cluster.PauseAsync(1);
+            Task stopping = cfg.TrackStopAsync(wasSent ? stop.Token : new(canceled: true)).AsTask();
+            await stop.CancelAsync();
+            Assert.CatchAsync<OperationCanceledException>(() => stopping);
+            Task reply = cfg.ReplyToShutdownAsync(allow: true).AsTask();
+            await _cluster.ContinueAsync(1);
+            await reply;
+        });
+
+    [Test]
+    [NotWith(Surroundings.Bullseye, NoStop)]
+    public Task Cancelled_yes_that_a_stop_of_tracking_has_passed_does_not_overrule_another_client() =>
+        AssertOtherClientDecidesAsync(async cfg =>
+        {
+            await QuestionAsync(cfg);
+            using CancellationTokenSource stop = new();
+            await _cluster.PauseAsync(1);
+            Task ahead = cfg.GetLocalNodeIdAsync().AsTask();
+            Task reply = cfg.ReplyToShutdownAsync(allow: true, stop.Token).AsTask();
+            Task stopping = cfg.TrackStopAsync().AsTask();
+            await stop.CancelAsync();
+            Assert.CatchAsync<OperationCanceledException>(() => reply);
+            await _cluster.ContinueAsync(1);
+            await Task.WhenAll(ahead, stopping);
+        });
+
+    // corosync asks a client again that starts tracking while the question is open.
+    [Test]
+    [NotWith(Surroundings.Bullseye, NoStop)]
+    public Task Yes_behind_a_restart_of_tracking_is_refused_and_the_new_question_gets_the_reply() =>
+        AssertOtherClientDecidesAsync(async cfg =>
+        {
+            await QuestionAsync(cfg);
+            await _cluster.PauseAsync(1);
+            Task restart = Task.WhenAll(cfg.TrackStopAsync().AsTask(), cfg.TrackStartAsync().AsTask());
+            Task reply = cfg.ReplyToShutdownAsync(allow: true).AsTask();
+            await _cluster.ContinueAsync(1);
+            await restart;
+            QuorumRefusedException error = Assert.CatchAsync<QuorumRefusedException>(() => reply)!;
+            Assert.That(error.Error, Is.EqualTo(CorosyncError.Access));
+
+            await QuestionAsync(cfg);
+            cfg.ReplyToShutdown(allow: true);
+        });
+
     private static async Task<ShutdownRequested> QuestionAsync(CfgConnection cfg)
     {
         using CancellationTokenSource limit = new(Patience);
@@ -99,6 +172,22 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
     // CS_ERR_BUSY. The tool exits with 0 all the same.
     private static async Task AssertRefusedAsync(NodeProcess asking) =>
         Assert.That((await asking.WaitAsync(Patience)).Error, Does.Contain("error = 10"));
+
+    // Two clients are asked. After the first one has acted, the second one says no.
+    private async Task AssertOtherClientDecidesAsync(Func<CfgConnection, Task> act)
+    {
+        await Node.RunAsync("corosync-cmapctl", "-s", "cfg.shutdown_timeout", "u32", "600000");
+        await using CfgConnection first = await TrackAsync();
+        await using CfgConnection second = await TrackAsync();
+        await using NodeProcess asking = Node.Start("corosync-cfgtool", "-H");
+        await QuestionAsync(second);
+        await act(first);
+
+        // Whatever the first client's calls have left to do comes before this request.
+        _ = first.GetLocalNodeId();
+        second.ReplyToShutdown(allow: false);
+        await AssertRefusedAsync(asking);
+    }
 
     private async Task<CfgConnection> TrackAsync()
     {

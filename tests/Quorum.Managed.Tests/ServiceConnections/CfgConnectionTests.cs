@@ -165,6 +165,53 @@ public sealed class CfgConnectionTests() : ServiceFixture("cfg")
         });
     }
 
+    // 1: the daemon stops the tracking, which counts as yes. 6: it answers "try again".
+    [TestCase(1, true, ExpectedResult = false)]
+    [TestCase(1, false, ExpectedResult = true)]
+    [TestCase(6, true, ExpectedResult = true)]
+    [TestCase(6, false, ExpectedResult = true)]
+    public async Task<bool> Reply_after_TrackStop_is_sent_unless_it_would_be_a_second_yes(int answer, bool allow)
+    {
+        (CfgConnection connection, RawPeer peer) = await Daemon.ConnectAsync(
+            () => CfgConnection.ConnectAsync(WithLimits(new CfgConnectionOptions())),
+            static peer => peer.AcceptSharedMemory());
+        using (connection)
+        {
+            Assert.That(peer.SendEvent(Question));
+            connection.Dispatch(DispatchFlags.One);
+            Task stop = connection.TrackStopAsync().AsTask();
+            Task reply = connection.ReplyToShutdownAsync(allow).AsTask();
+            _ = peer.ReadRequest();
+            peer.Respond(Status(3, answer));
+            await stop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            await Wait.UntilAsync(() => reply.IsCompleted || peer.HasRequest, "the reply");
+            bool isSent = peer.HasRequest;
+            if (isSent)
+            {
+                Assert.That(peer.ReadRequest(), Is.EqualTo(RawPeer.Request(4, 24).Put(16, allow ? 1 : 0)));
+                peer.Respond(Status(13));
+            }
+
+            await reply;
+            return isSent;
+        }
+    }
+
+    [Test]
+    public async Task Yes_is_sent_again_after_tracking_has_started_again()
+    {
+        List<byte[]> requests = await UseAsync([[Status(3)], [Question, Status(2)], [Status(13)]], connection =>
+        {
+            connection.TrackStop();
+            connection.TrackStart();
+            connection.Dispatch(DispatchFlags.One);
+            connection.ReplyToShutdown(true);
+            return Task.CompletedTask;
+        });
+        Assert.That(requests[^1], Is.EqualTo(RawPeer.Request(4, 24).Put(16, 1)));
+    }
+
     // 1: cmap has the key that only 2.x has. 6: it does not tell. 0: there is no cmap.
     [Test]
     public async Task Corosync_2x_and_what_may_be_one_is_not_sent_what_it_could_crash_on(

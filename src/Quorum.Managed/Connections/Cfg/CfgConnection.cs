@@ -29,8 +29,8 @@ public sealed class CfgConnection : CorosyncConnection
         : base(ipc, options, WireLimits.LargestCfgEventSize)
     {
         _options = options;
-        _questions = new ShutdownQuestions(this);
         _tracking = new(this);
+        _questions = new ShutdownQuestions(this, _tracking);
     }
 
     /// <summary>
@@ -154,7 +154,8 @@ public sealed class CfgConnection : CorosyncConnection
 
     /// <summary>
     /// From now on, corosync no longer asks this connection before it stops (corosync_cfg_trackstop(3)). If a question
-    /// is still open, it counts as answered with yes. The same happens when the connection ends.
+    /// is still open, it counts as answered with yes, even if you have replied no. The same happens when the connection
+    /// ends. A question is open until all clients have replied, or until corosync stops waiting for them.
     /// </summary>
     /// <remarks>
     /// corosync 3.1.2 (Debian bullseye) never answers this request, so the call fails after
@@ -180,7 +181,12 @@ public sealed class CfgConnection : CorosyncConnection
     /// <summary>
     /// Replies to the last <see cref="ShutdownRequested"/>, once (corosync_cfg_replyto_shutdown(3)).
     /// </summary>
-    /// <param name="allow">Whether corosync may stop. A single "no" from any client keeps it running.</param>
+    /// <param name="allow">Whether corosync may stop. It stops only if all clients agree.</param>
+    /// <remarks>
+    /// Until all clients have replied, <see cref="TrackStop"/> or the end of this connection withdraws your no. Do not
+    /// reply after <see cref="TrackStop"/>, which has already counted as your yes. A yes then returns without being
+    /// sent, and a no can come too late.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">
     /// There is no question to reply to, because none has arrived since the last reply. This reply was not sent: the
     /// daemon would count it as another client's reply.
@@ -198,7 +204,7 @@ public sealed class CfgConnection : CorosyncConnection
     public void ReplyToShutdown(bool allow) => CallMode.End(_questions.ReplyAsync(allow, CallMode.Blocking));
 
     /// <inheritdoc cref="ReplyToShutdown"/>
-    /// <param name="allow">Whether corosync may stop. A single "no" from any client keeps it running.</param>
+    /// <param name="allow">Whether corosync may stop. It stops only if all clients agree.</param>
     /// <param name="cancellationToken">
     /// Gives up waiting. The reply is still sent, unless a newer question arrives first. If the token is already
     /// cancelled, a yes is not sent, and you can reply again.

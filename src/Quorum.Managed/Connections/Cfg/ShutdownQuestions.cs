@@ -5,8 +5,9 @@ using Quorum.Managed.Protocol.Cfg;
 namespace Quorum.Managed;
 
 // Keeps track of the daemon's questions whether corosync may stop. The daemon only counts replies, so a second reply to
-// the same question would count as another client's reply.
-internal sealed class ShutdownQuestions(CfgConnection connection)
+// the same question would count as another client's reply. A stop of tracking counts as a yes too.
+internal sealed class ShutdownQuestions(
+    CfgConnection connection, Tracking<CfgTrackStartRequest, CfgTrackStopRequest> tracking)
 {
     // 1 while the caller has got a question and has not replied to it.
     private int _open;
@@ -30,16 +31,41 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
                 "There is no question to reply to: reply once to each ShutdownRequested.");
         }
 
-        // The daemon asks only one question at a time. If a newer question is waiting to be read, this one has been
-        // decided, and a reply to it would count as a reply to the newer one.
-        if (IsOvertaken())
+        KeptExchange<ReplyToShutdownRequest, StatusResponse> reply = new(connection, new(allow))
         {
-            throw QuorumErrors.Refused<ReplyToShutdownRequest, StatusResponse>(CorosyncError.Access);
+            ThrowIfForbidden = ThrowIfObsolete,
+        };
+        try
+        {
+            _ = await reply.RunAsync(mode).ConfigureAwait(false);
+        }
+        catch (QuorumRefusedException e) when (e.Error == CorosyncError.Access)
+        {
+            if (!IsGivenByStop())
+            {
+                throw;
+            }
+        }
+        catch
+        {
+            Cleanup<ReplyToShutdownRequest, StatusResponse>.Start(
+                connection, () => reply.IsSettled || IsObsolete() ? null : new(allow));
+            throw;
         }
 
-        await Cleanup<ReplyToShutdownRequest, StatusResponse>
-            .EndAsync(connection, new(allow), mode, () => IsOvertaken() || Volatile.Read(ref _count) != count)
-            .ConfigureAwait(false);
+        // A no after a stop is still sent, because it can only keep corosync running.
+        bool IsGivenByStop() => allow && tracking.HasStopped;
+
+        // Ask this right before sending, because the reply can wait behind other calls, such as a stop.
+        bool IsObsolete() => IsGivenByStop() || IsOvertaken(count);
+
+        void ThrowIfObsolete()
+        {
+            if (IsObsolete())
+            {
+                throw QuorumErrors.Refused<ReplyToShutdownRequest, StatusResponse>(CorosyncError.Access);
+            }
+        }
     }
 
     // Returns null for an unknown event from a newer daemon.
@@ -56,11 +82,13 @@ internal sealed class ShutdownQuestions(CfgConnection connection)
         return question;
     }
 
-    private bool IsOvertaken()
+    // The daemon asks only one question at a time. If a newer question has come, the one with this number has been
+    // decided, and a reply to it would count as a reply to the newer one.
+    private bool IsOvertaken(int number)
     {
         try
         {
-            return connection.Ipc.WaitForEvent(TimeSpan.Zero);
+            return connection.Ipc.WaitForEvent(TimeSpan.Zero) || Volatile.Read(ref _count) != number;
         }
         catch (IpcException e)
         {
