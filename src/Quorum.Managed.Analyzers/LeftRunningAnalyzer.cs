@@ -7,34 +7,55 @@ namespace Quorum.Managed.Analyzers;
 
 /// <summary>
 /// QM0004: the last thing that work does is to start something, such as a timer or a consumer of messages. The work
-/// has then finished, and what it has started runs without the lead or without quorum.
+/// has then finished, and what it has started runs without the lead or without quorum. The same happens if the work
+/// would stop it only after an endless wait for its token, because that wait ends with an exception.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class LeftRunningAnalyzer() : QuorumAnalyzer(Rules.LeftRunning, Analyze)
 {
-    // The token of finished work is still cancelled when quorum is lost. So quorate work may start something with it.
+    private const string Returns =
+        "The work returns after this, so what it starts keeps running without the lead or quorum";
+
+    private const string Skipped = "This never runs, because the wait before it throws when its token is cancelled";
+
     private static void Analyze(OperationAnalysisContext context)
     {
-        foreach (Work work in Work.Find(context, "Leader")
-            .Concat(Work.Find(context, "Quorate").Where(static work => !work.UsesToken)))
+        foreach (Work work in Work.Find(context, "Leader"))
         {
-            if (LastStep(work.Body) is { } last && Starts(last))
-            {
-                Report(context, last.Syntax.GetLocation());
-            }
+            Analyze(context, work, mayLeaveRunning: false);
+        }
+
+        // The token of finished work is still cancelled when quorum is lost. So it may start something with that token.
+        foreach (Work work in Work.Find(context, "Quorate"))
+        {
+            Analyze(context, work, mayLeaveRunning: work.UsesToken);
+        }
+    }
+
+    private static void Analyze(OperationAnalysisContext context, Work work, bool mayLeaveRunning)
+    {
+        List<IOperation> skipped = [.. SkippedStops.In(work)];
+        foreach (IOperation stop in skipped)
+        {
+            Report(context, stop.Syntax.GetLocation(), Skipped);
+        }
+
+        if (skipped.Count == 0 && !mayLeaveRunning && LastStep(work.Body) is { } last && Starts(last))
+        {
+            Report(context, last.Syntax.GetLocation(), Returns);
         }
     }
 
     // A setting that silences the retired id QM0003 may be meant for this rule. Its project gets a suggestion, which no
     // setting for all rules can turn into an error, until it names QM0004.
-    private static void Report(OperationAnalysisContext context, Location place)
+    private static void Report(OperationAnalysisContext context, Location place, string fault)
     {
         DiagnosticDescriptor rule = Rules.LeftRunning;
         bool isSuggestion = Configured(rule.Id, DiagnosticSeverity.Hidden) == DiagnosticSeverity.Hidden
             && !(Configured("QM0003", rule.DefaultSeverity) >= Configured(rule.Id, rule.DefaultSeverity));
         context.ReportDiagnostic(isSuggestion
             ? As(rule.Id, DiagnosticSeverity.Info, WellKnownDiagnosticTags.NotConfigurable)
-            : Diagnostic.Create(rule, place));
+            : Diagnostic.Create(rule, place, fault));
 
         // What the user's settings, pragmas and attributes make of such a diagnostic here; null if they silence it.
         DiagnosticSeverity? Configured(string id, DiagnosticSeverity severity) => CompilationWithAnalyzers
@@ -44,7 +65,8 @@ public sealed class LeftRunningAnalyzer() : QuorumAnalyzer(Rules.LeftRunning, An
         Diagnostic As(string id, DiagnosticSeverity severity, params string[] tags) => Diagnostic.Create(
             new DiagnosticDescriptor(
                 id, rule.Title, rule.MessageFormat, rule.Category, severity, true, null, rule.HelpLinkUri, tags),
-            place);
+            place,
+            fault);
     }
 
     // The last thing that the code does, apart from what certainly neither waits nor stops anything.

@@ -41,6 +41,10 @@ internal sealed class Work(IMethodSymbol method, IOperation body, Location locat
             ? model.GetOperation(declared.GetSyntax())
             : null;
 
+    // The body of the method that a call runs. A virtual method may have been replaced, so it is not followed.
+    public static IOperation? BodyOf(IInvocationOperation call) =>
+        call.IsVirtual ? null : BodyOf(call.TargetMethod.OriginalDefinition, call.SemanticModel!);
+
     private static Work? Passed(IOperation work, SemanticModel model) => work switch
     {
         IAnonymousFunctionOperation lambda => new Work(lambda.Symbol, lambda.Body, work.Syntax.GetLocation()),

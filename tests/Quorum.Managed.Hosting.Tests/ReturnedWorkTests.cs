@@ -20,6 +20,11 @@ public sealed class ReturnedWorkTests
     public async Task Work_that_returns_because_it_has_resigned_is_not() =>
         Assert.That(await RunAsync(static (election, lost) => election.ResignAsync(lost)), Is.Empty);
 
+    [Test]
+    public async Task Warning_says_where_to_stop_and_to_end_running_jobs() => Assert.That(
+        (await RunAsync(static (_, _) => Task.CompletedTask)).Single(),
+        Does.Contain("'finally'").And.Contain("'using'").And.Contain("cancel running jobs and wait for them"));
+
     private static async Task<string[]> RunAsync(Func<ILeaderElection, CancellationToken, Task> work)
     {
         FakeLogger logger = new();
