@@ -87,6 +87,53 @@ internal static class ThreadlessPeer
         return 0;
     }
 
+    // Leaves the thread pool idle for longer than .NET keeps its threads, and then obeys its input. The test sets the
+    // limit, because a child process would need the pool. Only a callback can cancel the token that the work watches.
+    public static int RunWithIdlePool(string path)
+    {
+        _ = ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1);
+        using QuorumMonitor monitor = new(new()
+        {
+            Assurance = QuorumAssurance.None,
+            MaxStaleness = Wait.Bound,
+            Connection = new() { Endpoint = QuorumEndpoint.Path(path), RequestTimeout = Wait.Bound },
+        });
+        monitor.Changed += static (_, _) => { };
+        monitor.Start();
+        TaskCompletionSource started = new();
+        _ = monitor.RunWhileQuorateAsync(async lost =>
+        {
+            using CancellationTokenSource job = CancellationTokenSource.CreateLinkedTokenSource(lost);
+            started.SetResult();
+            await Task.Delay(Timeout.Infinite, job.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Console.WriteLine("the work has ended");
+        });
+        started.Task.Wait();
+        Quiet.For(TimeSpan.FromSeconds(25));
+        Console.WriteLine("idle");
+        while (Console.ReadLine() is { } line)
+        {
+            Action step = line switch
+            {
+                "use up the threads" => StartAllThreads,
+                "see two members" => () => Wait.Until(() => monitor.Current.Members.Count == 2, "the new ring"),
+                "run a task" => RunTask,
+                _ => throw new InvalidOperationException(line),
+            };
+            step();
+            Console.WriteLine("done");
+        }
+
+        return 0;
+
+        // Task.Wait could run the task itself.
+        static void RunTask()
+        {
+            Task task = Task.Run(static () => { });
+            Wait.Until(() => task.IsCompleted, "the task");
+        }
+    }
+
     private static void UseUpThreads()
     {
         using Process self = Process.GetCurrentProcess();
@@ -94,6 +141,11 @@ internal static class ThreadlessPeer
             Process.Start("prlimit", [$"--pid={self.Id}", $"--as={self.VirtualMemorySize64 + FreeAddresses}"]);
         limit.WaitForExit();
         ArgumentOutOfRangeException.ThrowIfNotEqual(limit.ExitCode, 0);
+        StartAllThreads();
+    }
+
+    private static void StartAllThreads()
+    {
         try
         {
             while (true)

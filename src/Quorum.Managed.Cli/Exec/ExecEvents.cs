@@ -9,14 +9,9 @@ internal sealed unsafe class ExecEvents
     private const int SignalInfos = 16;
     private const int CodeOffset = 8;
 
-    private static readonly TimeSpan KeepInterval = TimeSpan.FromMilliseconds(400);
-
     private readonly int _signals = Libc.Signalfd(SignalSet.Held);
     private readonly int _wake = Libc.Eventfd();
     private readonly byte* _buffer = (byte*)NativeMemory.Alloc(SignalInfoBytes * SignalInfos);
-
-    private volatile bool _keeping;
-    private Moment _keptAt;
 
     public void Wake()
     {
@@ -32,26 +27,11 @@ internal sealed unsafe class ExecEvents
         poll[1] = new() { Descriptor = _wake, Events = Libc.PollIn };
         poll[2] = new() { Descriptor = guard, Events = Libc.PollIn };
         _ = Libc.Ppoll(poll, 3, limit);
-        KeepThreadPool();
         if (poll[1].Returned != 0)
         {
             ulong wakes = 0;
             _ = Libc.Read(_wake, &wakes, sizeof(ulong));
         }
-    }
-
-    // The runtime ends the thread that watches its pool when the pool has been idle for a second, starts it again with
-    // the next work, and aborts the process if it cannot: the command may have used up all processes of its user.
-    private void KeepThreadPool()
-    {
-        if (_keeping || Libc.Now - _keptAt < KeepInterval)
-        {
-            return;
-        }
-
-        _keeping = true;
-        _keptAt = Libc.Now;
-        ThreadPool.UnsafeQueueUserWorkItem(static self => self._keeping = false, this, preferLocal: false);
     }
 
     // The signals that have come, and whether the kernel sent each, as for Ctrl-C.

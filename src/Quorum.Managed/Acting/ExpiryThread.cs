@@ -21,8 +21,10 @@ internal static class ExpiryThread
     private static void Run()
     {
         _isCurrent = true;
+        PoolKeeper pool = new();
         while (Timers.RunDue() is { } wait)
         {
+            pool.KeepIfDue();
             Changed.WaitOne(wait);
         }
     }
