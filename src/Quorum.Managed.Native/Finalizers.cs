@@ -8,12 +8,24 @@ internal static class Finalizers
 {
     private static int s_collections;
 
+    // If memory ends while .NET stores the exception of a failed connect in its task, nobody can read that exception.
+    // The task's finalizer then reports it to TaskScheduler. .NET can crash if it lacks the memory to initialize a
+    // class, so that class is initialized before the first connect.
+    public static void Prepare() => GC.KeepAlive(TaskScheduler.Default);
+
     public static void RunIfDue()
     {
         int collections = GC.CollectionCount(0);
         if (collections != s_collections && Interlocked.Exchange(ref s_collections, collections) != collections)
         {
-            _ = DrainQueue(null);
+            try
+            {
+                _ = DrainQueue(null);
+            }
+            catch (OutOfMemoryException)
+            {
+                // The program's call may need no memory. The other finalizers run after the next collection.
+            }
         }
     }
 

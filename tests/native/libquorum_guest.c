@@ -510,15 +510,19 @@ static void *call_without_memory(void *unused)
     return NULL;
 }
 
-static void use_up_memory(int resource)
+static void fill_memory(int resource)
 {
-    shared = open_handle();
-    pthread_t newcomer = start(call_without_memory);
     CHECK(setrlimit(resource, &(struct rlimit){ 200 << 20, RLIM_INFINITY }) == 0);
     for (size_t size = 1 << 24; size >= 16; size /= 2) {
         for (void *volatile block; (block = malloc(size));) {}
     }
+}
 
+static void use_up_memory(int resource)
+{
+    shared = open_handle();
+    pthread_t newcomer = start(call_without_memory);
+    fill_memory(resource);
     sem_post(&is_ready);
     join(newcomer);
     sem_post(&is_ready);
@@ -530,6 +534,42 @@ static void use_up_memory(int resource)
 
 static void no_address_space_left(void) { use_up_memory(RLIMIT_AS); }
 static void no_data_left(void) { use_up_memory(RLIMIT_DATA); }
+
+static cs_error_t try_open_first_model(quorum_handle_t *handle)
+{
+    uint32_t type;
+    return quorum_initialize(handle, NULL, &type);
+}
+
+static void connect_and_ask(void)
+{
+    quorum_handle_t handle;
+    int quorate;
+    cs_error_t error = try_open_first_model(&handle);
+    if (error == CS_OK) {
+        error = quorum_getquorate(handle, &quorate);
+        CHECK(quorum_finalize(handle) == CS_OK);
+    }
+
+    CHECK(error == CS_OK || error == CS_ERR_NO_MEMORY);
+}
+
+static void connect_with_little_memory(void)
+{
+    CHECK(try_open_first_model(&shared) == CS_OK);
+    fill_memory(RLIMIT_DATA);
+    while (mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED) {}
+    CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ (200 << 20) + (count << 10), RLIM_INFINITY }) == 0);
+    for (int i = 0; i < 60; i++) connect_and_ask();
+    CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) == 0);
+    ask(shared);
+}
+
+// The kilobytes that are left decide which allocation of a connect is the first to fail.
+static void no_memory_at_any_moment(void)
+{
+    for (count = 0; count <= 384; count += 8) in_child(connect_with_little_memory);
+}
 
 // A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits
 // when it has no descriptor left. It also frees the sockets' names, because corosync draws those at random, and may
@@ -614,7 +654,7 @@ int main(int length, char **arguments)
         CASE(keeps_errno), CASE(closed_descriptor), CASE(few_descriptors), CASE(little_address_space),
         CASE(little_data), CASE(no_address_space_left), CASE(no_data_left), CASE(many_handles), CASE(locked_memory),
         CASE(no_more_threads), CASE(without_proc), CASE(no_leak), CASE(process_stays_as_it_was),
-        CASE(fork_shares_events),
+        CASE(fork_shares_events), CASE(no_memory_at_any_moment),
     };
     setvbuf(stdout, NULL, _IONBF, 0);
     sem_init(&is_ready, 0, 0);

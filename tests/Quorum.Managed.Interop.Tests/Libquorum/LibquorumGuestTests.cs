@@ -33,6 +33,7 @@ public sealed class LibquorumGuestTests : CorosyncFixture
     [TestCase("little_data")]
     [TestCase("no_address_space_left")]
     [TestCase("no_data_left")]
+    [TestCase("no_memory_at_any_moment")]
     public Task Program_is_not_harmed(string name) => ExpectOkAsync(ClusterIpc.SharedMemory, Guest, name);
 
     [Test]
