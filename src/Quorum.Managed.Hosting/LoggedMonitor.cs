@@ -46,6 +46,10 @@ internal sealed class LoggedMonitor(QuorumMonitor monitor, SafeLogger logger)
     private static bool IsIncomplete(QuorumSnapshot snapshot) =>
         snapshot is { State: QuorumState.Inquorate, IsChanging: true };
 
+    // A pause stays the error through the reasons that follow it, and is worth one warning.
+    private static bool HasNewError(QuorumSnapshot snapshot, QuorumSnapshot last) =>
+        snapshot.Error is ProcessPausedException ? snapshot.Error != last.Error : snapshot.Error is not null;
+
     private void LogState(QuorumSnapshot snapshot, QuorumSnapshot? last)
     {
         switch (snapshot.State)
@@ -68,7 +72,7 @@ internal sealed class LoggedMonitor(QuorumMonitor monitor, SafeLogger logger)
                 || snapshot is { UnknownReason: QuorumUnknownReason.Disconnected, Error: null }:
                 // The monitor is stopping, or its first attempt to reach corosync has not ended yet.
                 break;
-            case QuorumState.Unknown when snapshot.Error is null && last?.State == QuorumState.Unknown:
+            case QuorumState.Unknown when last?.State == QuorumState.Unknown && !HasNewError(snapshot, last):
                 logger.StillUnknown(snapshot.UnknownReason);
                 break;
             case QuorumState.Unknown:

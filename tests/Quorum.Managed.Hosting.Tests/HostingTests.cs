@@ -89,7 +89,7 @@ public sealed class HostingTests : HostFixture
     public async Task Unknown_state_without_an_error_is_explained()
     {
         FakeLogger logger = new();
-        SuspendableTimeProvider time = new();
+        PausableClock time = new();
         FakeDaemon daemon = new();
         await using QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.None }, time, daemon.ConnectAsync);
         daemon.Say(true, new(new(1), 5), [new(1), new(2)]);

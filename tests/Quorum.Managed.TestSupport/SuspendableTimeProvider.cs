@@ -9,7 +9,7 @@ namespace Quorum.Managed.TestSupport;
 /// in a process that was suspended (<see cref="Jump"/>), does not say how many timers are armed, runs a timer without
 /// delay inside of its Change, and counts from the year 1, which are too many nanoseconds for the clock of a lease.
 /// </remarks>
-public sealed class SuspendableTimeProvider : TimeProvider
+public class SuspendableTimeProvider : TimeProvider
 {
     private readonly Lock _lock = new();
     private readonly List<FakeTimer> _timers = [];

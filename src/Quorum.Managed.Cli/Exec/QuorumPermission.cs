@@ -73,6 +73,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
     // If quorum is still held, the guard has acted because its time was over.
     public override string WhyStopped() => (IsHeld, options.Strict, _snapshot) switch
     {
+        (_, _, { Error: ProcessPausedException paused }) => paused.Pause.ToString(),
         (true, true, _) or (_, _, { UnknownReason: QuorumUnknownReason.LeaseExpired }) =>
             "the lease was not renewed in time. With --strict that happens when any node fails or is cut off, when "
             + "packets are lost, or when a CPU limit is used up; 'quorum status' shows the present state",

@@ -30,6 +30,12 @@ internal sealed class StallWatch(Moment start)
         : now - _lastTick >= ShortestStall ? Describe(now - _lastTick)
         : null;
 
+    // The reason for a stop, with the stall that explains it. If the reason is that very stall, it is named once.
+    public string AddTo(string reason, Moment now) =>
+        Explain(now) is not { } stall ? reason
+        : reason.StartsWith(ProcessPause.Beginning, StringComparison.Ordinal) ? stall
+        : $"{reason} ({stall})";
+
     private static string Describe(TimeSpan stall) =>
         $"exec itself did not run for {Durations.Format(stall)}: it was suspended, this machine is overloaded, or "
         + "the command has used up a CPU limit or a MemoryHigh= that it shares with exec";

@@ -25,7 +25,10 @@ internal static class ExpiryThread
         while (Timers.RunDue() is { } wait)
         {
             pool.KeepIfDue();
+            ThisProcess.Pauses.Sleeps(wait);
             Changed.WaitOne(wait);
         }
+
+        ThisProcess.Pauses.Sleeps(null);
     }
 }

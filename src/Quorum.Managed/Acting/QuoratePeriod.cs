@@ -28,6 +28,9 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
 
     public RunningCalls Calls { get; } = new(ThisProcess.LossThreads);
 
+    // The pause of this process that has ended the period, if one has. It is set before Lost is cancelled.
+    public ProcessPause? EndedBy { get; set; }
+
     // For QuorumMonitor.QuorumLost.
     public CancellationToken Users => _users.Token;
 

@@ -9,6 +9,8 @@ internal static class ThisProcess
 
     public static LossThreads LossThreads { get; } = new();
 
+    public static PauseWatch Pauses { get; } = new(new MonitorClock(), GC.GetTotalPauseDuration);
+
     // Cancelled when this process begins to exit while a result of DelayExit is not disposed yet.
     public static CancellationToken Exiting => DelayedExit.Exiting.Token;
 

@@ -35,6 +35,15 @@ public sealed class StallWatchTests
         Assert.That(watch.Explain(At(7)), Is.Null);
     }
 
+    [Test]
+    public void Stall_that_the_library_has_noticed_too_is_named_once()
+    {
+        StallWatch watch = new(At(0));
+        string pause = new ProcessPause(At(4), TimeSpan.FromSeconds(4), TimeSpan.Zero).ToString();
+        Assert.That(watch.AddTo(pause, At(4)), Is.EqualTo(watch.Explain(At(4))));
+        Assert.That(watch.AddTo("not quorate", At(4)), Does.StartWith("not quorate (exec itself did not run"));
+    }
+
     private static Moment At(double seconds) => new(TimeSpan.FromSeconds(seconds).Ticks);
 
     private static void Tick(StallWatch watch, double from, double until, double termAt)

@@ -49,7 +49,11 @@ internal sealed partial class Checker
                 $"{client.Process} does not say how long corosync has stalled");
         }
 
-        client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null }
+        Require(
+            now.Error is not ProcessPausedException || now.Error == last.Error
+                || Now - client.Process.Expiry.OnTimeSince < TimeSpan.FromSeconds(2),
+            $"{client.Process} blames a pause, and has had none");
+        client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null or ProcessPausedException }
             ? client.SilentSince ?? Now
             : null;
     }

@@ -37,8 +37,11 @@ internal sealed class ExpiryThread(SimulatedProcess process)
     {
         while (Timers.RunDue() is { } wait)
         {
+            process.Pauses.Sleeps(wait);
             await WaitAsync(wait);
         }
+
+        process.Pauses.Sleeps(null);
     }
 
     private void Wake()

@@ -22,6 +22,8 @@ internal static class ThisProcess
 
     public static LossThreads LossThreads => Scheduler.Current!.LossThreads;
 
+    public static PauseWatch Pauses => Scheduler.Current!.Pauses;
+
     // A simulated process has no handlers for its exit.
     public static CancellationToken Exiting => CancellationToken.None;
 

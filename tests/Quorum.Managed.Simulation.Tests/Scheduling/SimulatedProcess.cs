@@ -47,6 +47,9 @@ internal class SimulatedProcess(int number, Machine machine)
 
     public LossThreads LossThreads { get; } = new();
 
+    // The real garbage collections would give a seed another story in each run.
+    public PauseWatch Pauses => field ??= new(new MonitorClock(), static () => TimeSpan.Zero);
+
     // Since then, or from then on, its threads run.
     public Moment AwakeSince => _pausedUntil;
 

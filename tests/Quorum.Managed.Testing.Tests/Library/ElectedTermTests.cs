@@ -57,15 +57,29 @@ public sealed class ElectedTermTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Term_of_a_suspended_process_says_that_and_not_the_option()
+    public async Task Term_of_a_suspended_process_says_that_and_not_the_option([Values] bool hasDuration)
+    {
+        await using LeaderElection election = Create(1, hasDuration ? Duration : null);
+        SharedTerm term = await LeadAsync(election);
+
+        Time.Pause(60);
+        _ = term.RenewEnd();
+        term.Leave();
+        Assert.That(term.Term.EndReason, Does.Contain("suspended").And.Not.Contain("LeaseDuration"));
+        Assert.That(term.Term.EndReason, Does.Contain("paused for about 60 s"));
+    }
+
+    // The work is told to stop one grace before the end, and a renewal can come before anybody asks why.
+    [Test]
+    public async Task Term_that_looks_healthy_just_after_a_pause_names_the_pause()
     {
         await using LeaderElection election = Create(1, Duration);
         SharedTerm term = await LeadAsync(election);
 
-        Time.Jump(TimeSpan.FromMinutes(1));
-        _ = term.RenewEnd();
+        Time.Pause(1.2, collecting: 1.1);
+        Assert.That(term.RenewEnd() - Time.Now(), Is.GreaterThanOrEqualTo(term.MinRemaining));
+        Assert.That(term.EndReason, Does.Contain("paused for about 1.2 s, and garbage collection took 1.1 s"));
         term.Leave();
-        Assert.That(term.Term.EndReason, Does.Contain("suspended").And.Not.Contain("LeaseDuration"));
     }
 
     [Test]

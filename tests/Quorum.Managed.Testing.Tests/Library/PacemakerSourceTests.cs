@@ -39,6 +39,17 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     }
 
     [Test]
+    public async Task Term_that_a_pause_has_ended_names_the_pause()
+    {
+        ILeaderTerm term = await LeadAsync();
+        Time.Pause(3);
+        Time.Advance(TimeSpan.Zero);
+        await Wait.UntilAsync(() => term.IsLost, "the loss");
+        Assert.That(term.EndReason, Does.StartWith("this process was paused for about 3 s"));
+        await term.EndAsync(staysCandidate: false);
+    }
+
+    [Test]
     public async Task Missing_Pacemaker_is_looked_for_after_a_pause()
     {
         using CancellationTokenSource stop = new();

@@ -1,4 +1,5 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Tests;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
@@ -8,7 +9,7 @@ public abstract class SimulatorFixture : IOutgoingMessages
 {
     private protected SimulatorGroup Nodes { get; private set; } = null!;
 
-    private protected SuspendableTimeProvider Time { get; private set; } = null!;
+    private protected PausableClock Time { get; private set; } = null!;
 
     private protected string Name { get; private set; } = null!;
 

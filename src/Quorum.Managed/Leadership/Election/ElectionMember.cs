@@ -13,7 +13,7 @@ internal sealed class ElectionMember : IAsyncDisposable
     // How often the rule looks at the time. It also does so after each event.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
-    public static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
 
     // After a term that lapsed, a process that goes on to be a candidate says so at once.
     private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(1);
@@ -181,13 +181,14 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Why the present term has less time left than a healthy one; null if it has not.
+    // Why the present term has less time left than a healthy one; null if it has not. After a pause, a renewal can
+    // come just after the work was told to stop, and the pause is still the reason.
     public string? WhyEnding()
     {
         lock (_lock)
         {
             Moment now = _time.Now();
-            return _rule.End(now) - now < MinRemaining ? _explainer.WhyNotRenewed(IsConnected) : null;
+            return _rule.End(now) - now < MinRemaining ? _explainer.WhyNotRenewed(IsConnected) : _explainer.Pause;
         }
     }
 

@@ -15,10 +15,6 @@ internal static class ElectionReasons
         "Pacemaker has started, and chooses the leader from now on. To keep electing beside it, set the leader source "
         + "to election";
 
-    public const string Stalled =
-        "this process could not renew its lease, because it was suspended, had no processor, or had used up a CPU "
-        + "limit or a MemoryHigh=";
-
     public const string Joining = "this process has not joined the other candidates yet";
 
     public const string NoLease =
