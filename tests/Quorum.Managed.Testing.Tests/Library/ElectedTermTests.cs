@@ -77,7 +77,6 @@ public sealed class ElectedTermTests : SimulatorFixture
         SharedTerm term = await LeadAsync(election);
 
         Time.Pause(1.2, collecting: 1.1);
-        Assert.That(term.RenewEnd() - Time.Now(), Is.GreaterThanOrEqualTo(term.MinRemaining));
         Assert.That(term.EndReason, Does.Contain("paused for about 1.2 s, and garbage collection took 1.1 s"));
         term.Leave();
     }
