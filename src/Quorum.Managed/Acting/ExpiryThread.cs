@@ -27,6 +27,7 @@ internal static class ExpiryThread
             pool.KeepIfDue();
             ThisProcess.Pauses.Sleeps(wait);
             Changed.WaitOne(wait);
+            ThisProcess.Pauses.Sleeps(TimeSpan.Zero);
         }
 
         ThisProcess.Pauses.Sleeps(null);

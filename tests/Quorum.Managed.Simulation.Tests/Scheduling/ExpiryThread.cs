@@ -39,6 +39,7 @@ internal sealed class ExpiryThread(SimulatedProcess process)
         {
             process.Pauses.Sleeps(wait);
             await WaitAsync(wait);
+            process.Pauses.Sleeps(TimeSpan.Zero);
         }
 
         process.Pauses.Sleeps(null);

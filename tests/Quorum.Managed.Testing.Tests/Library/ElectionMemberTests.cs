@@ -316,7 +316,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         ElectionTerm term = await LeadAsync();
         Drops = static (service, id) => (service, id) == ("cpg", CpgMessageEvent.Id);
-        Time.Jump(3.5 * Second);
+        Time.Pause(3.5);
         Time.Advance(TimeSpan.Zero);
         await TimerAsync(0.1);
         Assert.That(term.EndReason, Does.Contain("suspended"));

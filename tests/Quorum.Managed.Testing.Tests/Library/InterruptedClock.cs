@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Quorum.Managed.Testing.Tests;
 
 // Lets something happen at one reading of the clock, as if the process were suspended there.
-internal sealed class InterruptedClock(TimeProvider time) : TimeProvider
+internal sealed class InterruptedClock(TimeProvider time) : TimeProvider, IPausableClock
 {
     private int _thread;
     private (int Reading, Action? Before, Action? After) _interruption;
@@ -11,6 +11,8 @@ internal sealed class InterruptedClock(TimeProvider time) : TimeProvider
 
     // By the calling thread, since the last call of InterruptAt.
     public int Readings { get; private set; }
+
+    public PauseWatch Pauses => PauseWatch.Of(time);
 
     public override long TimestampFrequency => time.TimestampFrequency;
 
