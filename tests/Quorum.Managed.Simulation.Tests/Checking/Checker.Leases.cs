@@ -200,7 +200,7 @@ internal sealed partial class Checker
         process.Node.ReloadedAt.Ticks > 0 && process.Node.Daemon is { Runs: true, IsSynchronising: false } daemon
             && daemon.StartedAt < process.Node.ReloadedAt
             ? Moment.Later(
-                Moment.Later(process.Node.ReloadedAt, process.WellSince),
+                Moment.Later(process.Node.ReloadedAt, process.RenewsSince),
                 Moment.Later(daemon.ServesSince, daemon.TroubledUntil + LongestPause)) + TimeSpan.FromSeconds(1)
             : null;
 
