@@ -38,7 +38,7 @@ public sealed partial class SourceTests
     // Nobody can review a compiled file, and each version of it stays in every clone. Like git, this test takes a file
     // with a zero byte for binary, whatever its name.
     [Test]
-    public void Only_captured_bytes_fuzzing_inputs_and_pictures_are_binary() =>
+    public void Only_captured_bytes_and_pictures_are_binary() =>
         Assert.That(
             TrackedFiles().Where(static path => !BinaryData().IsMatch(path))
                 .Where(static path => File.ReadAllBytes(Path.Combine(Repository.Root, path)).Contains((byte)0)),
@@ -94,7 +94,7 @@ public sealed partial class SourceTests
         return [.. files.Where(static path => File.Exists(Path.Combine(Repository.Root, path)))];
     }
 
-    [GeneratedRegex(@"/Golden/[^/]+\.bin$|^tests/fuzz/corpus/[^.]+$|\.png$")]
+    [GeneratedRegex(@"/Golden/[^/]+\.bin$|\.png$")]
     private static partial Regex BinaryData();
 
     [GeneratedRegex(@"https?://[\w./-]*quorum-managed", RegexOptions.IgnoreCase)]

@@ -58,10 +58,8 @@ public sealed class CorpusTests
 
     [Test]
     public void Corpus_stays_small() =>
-        Assert.That(
-            Directory.GetFiles(Corpus, "*", SearchOption.AllDirectories).Sum(static file => new FileInfo(file).Length),
-            Is.LessThan(LargestCorpus));
+        Assert.That(Names.SelectMany(Inputs).Sum(static input => input.Length), Is.LessThan(LargestCorpus));
 
     private static byte[][] Inputs(string name) =>
-        [.. Directory.GetFiles(Path.Combine(Corpus, name)).Order(StringComparer.Ordinal).Select(File.ReadAllBytes)];
+        [.. File.ReadLines(Path.Combine(Corpus, name + ".hex")).Select(Convert.FromHexString)];
 }

@@ -1,7 +1,7 @@
 namespace Quorum.Managed.Fuzz;
 
 /// <summary>What a fuzzer gives its inputs to.</summary>
-/// <param name="Name">The name on the command line and of the corpus' directory.</param>
+/// <param name="Name">The name on the command line and of its file in the corpus.</param>
 /// <param name="Run">Takes one input. Any exception that comes out is a finding.</param>
 /// <param name="Seeds">Valid inputs to begin with.</param>
 /// <param name="AllocationLimit">

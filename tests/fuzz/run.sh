@@ -6,6 +6,7 @@
 #   tests/fuzz/run.sh --replay TARGET      runs the corpus without a fuzzer, as the tests do
 #
 # Needs afl-fuzz (Debian: afl++). The work is in artifacts/fuzz: inputs that crash are in TARGET/out/default/crashes.
+# The corpus is corpus/TARGET.hex. Each line is one input, in hexadecimal.
 set -euo pipefail
 cd "$(dirname "$0")"
 work=$(cd ../.. && pwd)/artifacts/fuzz
@@ -15,6 +16,7 @@ case ${1-} in
     --minimise | --replay) mode=${1#--}; shift ;;
 esac
 target=${1:?a target is needed} inputs=${2:-1000000}
+corpus=corpus/$target.hex
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 # The program is one process that takes many inputs. Tiered compilation would change its speed, not its coverage.
 export DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_GCgen0size=4000000
@@ -33,25 +35,37 @@ if [[ ! -e $bin/instrumented || -n $(find . ../../src -name '*.cs' -newer "$bin/
     touch "$bin/instrumented"
 fi
 
+# Writes the inputs of the corpus into an empty folder. Each file is named after its line.
+unpack() {
+    local hex line=0
+    rm -rf "$1"
+    mkdir -p "$1"
+    [[ -f $corpus ]] || return 0
+    while read -r hex; do
+        line=$((line + 1))
+        basenc --base16 --decode <<<"$hex" >"$1/line-$line"
+    done <"$corpus"
+}
+
 program=("$(command -v dotnet)" "$bin/Quorum.Managed.Fuzz.dll")
 case $mode in
     replay)
-        exec "${program[@]}" replay "$target" corpus/"$target"/* ;;
+        unpack "$work/$target/replay"
+        exec "${program[@]}" replay "$target" "$work/$target/replay/"* ;;
     minimise)
         rm -rf "$work/$target/min"
         afl-cmin -i "$work/$target/out/default/queue" -o "$work/$target/min" -m none -t 10000 -- \
             "${program[@]}" fuzz "$target"
-        # Named by their content, so that the same input has the same name. What was found before stays.
-        mkdir -p "corpus/$target"
+        # What was found before stays, and each input stands once.
         for input in "$work/$target/min/"* "$work/$target/out/default/crashes/"id*; do
-            [[ ! -f $input ]] || cp "$input" "corpus/$target/$(sha1sum <"$input" | cut -c 1-16)"
-        done
+            [[ ! -f $input ]] || printf '%s\n' "$(basenc --base16 --wrap 0 "$input")"
+        done >>"$corpus"
+        LC_ALL=C sort -u -o "$corpus" "$corpus"
         exit ;;
 esac
 rm -rf "${work:?}/$target"
-mkdir -p "$work/$target/in"
+unpack "$work/$target/in"
 "${program[@]}" seeds "$target" "$work/$target/in"
-[[ ! -d corpus/$target ]] || cp corpus/"$target"/* "$work/$target/in"
 afl-fuzz -i "$work/$target/in" -o "$work/$target/out" -E "$inputs" -m none -t 5000 -- \
     "${program[@]}" fuzz "$target" >"$work/$target/log" 2>&1 || { tail -n 30 "$work/$target/log"; exit 1; }
 grep -E '^(execs_done|execs_per_sec|corpus_count|saved_crashes|saved_hangs|run_time|edges_found|bitmap_cvg)' \
