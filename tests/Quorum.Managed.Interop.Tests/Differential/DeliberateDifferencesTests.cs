@@ -8,7 +8,7 @@ public sealed class DeliberateDifferencesTests
 {
     [Test]
     public void Every_recorded_transcript_is_of_a_scenario_there_is() => Assert.That(
-        Directory.GetFiles(Path.Combine(Repository.Root, Transcripts.Folder)).Select(Path.GetFileNameWithoutExtension),
+        Transcripts.Read().Keys,
         Is.EquivalentTo(Scenarios.OneNode.Keys.Concat(Scenarios.WithoutProvider.Keys)));
 
     [TestCase("finalize", true, false, "BadHandle", "Ok", ExpectedResult = "finalize-twice")]

@@ -5,30 +5,44 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Differential;
 
 /// <summary>
-/// Recorded/ has the outcome of each scenario with libquorum on real corosync. Every later run must have the same
-/// outcome, on the simulator too. Ring sequences are numbered in the order in which they appear. QUORUM_RECORD=1 writes
-/// the files anew from a run on the real daemon.
+/// Recorded.txt has the outcome of each scenario with libquorum on real corosync, indented below the scenario's name.
+/// Every later run must have the same outcome, on the simulator too. Ring sequences are numbered in the order in which
+/// they appear. With QUORUM_RECORD=1, each scenario that runs on the real daemon replaces its own outcome.
 /// </summary>
 internal static partial class Transcripts
 {
-    /// <summary>The folder of the files in the repository.</summary>
-    public const string Folder = "tests/Quorum.Managed.Interop.Tests/Differential/Recorded";
+    private static readonly string RecordedFile =
+        Path.Combine(Repository.Root, "tests/Quorum.Managed.Interop.Tests/Differential/Recorded.txt");
 
     private static readonly bool Recording = Environment.GetEnvironmentVariable("QUORUM_RECORD") == "1";
+
+    // Fixtures run in parallel, and one may be writing the file.
+    private static readonly Lock FileLock = new();
+
+    /// <summary>The recorded transcripts, by the names of their scenarios.</summary>
+    public static Dictionary<string, string> Read()
+    {
+        lock (FileLock)
+        {
+            return Section().Matches(File.ReadAllText(RecordedFile))
+                .ToDictionary(static match => match.Groups["name"].Value, static match => match.Groups["steps"].Value);
+        }
+    }
 
     /// <summary>Compares the transcript of one scenario with the recorded one.</summary>
     public static void Check(ScenarioServer server, string scenario, string transcript)
     {
         string normal = Normalize(transcript);
-        string name = scenario + ".txt";
         if (Recording && server == ScenarioServer.DaemonSharedMemory)
         {
-            File.WriteAllText(Path.Combine(Repository.Root, Folder, name), normal);
-            return;
+            lock (FileLock)
+            {
+                SortedDictionary<string, string> all = new(Read(), StringComparer.Ordinal) { [scenario] = normal };
+                File.WriteAllText(RecordedFile, string.Concat(all.Select(static one => $"{one.Key}\n{one.Value}")));
+            }
         }
 
-        string recorded = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Differential/Recorded", name));
-        Assert.That(normal, Is.EqualTo(recorded));
+        Assert.That(normal, Is.EqualTo(Read()[scenario]));
     }
 
     private static string Normalize(string transcript)
@@ -46,6 +60,10 @@ internal static partial class Transcripts
             return string.Create(CultureInfo.InvariantCulture, $"{match.Groups["node"].Value}.#{number}");
         });
     }
+
+    [GeneratedRegex(
+        @"(?<name>.+)\n(?<steps>( .*\n)*)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex Section();
 
     // A ring id ends the text of a callback.
     [GeneratedRegex(
