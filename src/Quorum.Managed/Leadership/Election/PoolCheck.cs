@@ -2,8 +2,10 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
-// Lets a claim wait for the thread pool, without holding up the candidate's other messages. Work starts on the pool, so
-// a candidate whose pool is stuck would win a term that it cannot use, and keep healthy candidates from leading.
+// Lets a claim wait for the thread pool, without blocking the renewal thread. Work starts on the pool, so a candidate
+// whose pool is stuck would win a term that it cannot use, and keep healthy candidates from leading. While the lead is
+// free, each step of such a candidate is a claim, so it sends no other message either. A restarted leader that has not
+// heard from it then waits for the whole lease duration.
 // Thread-safe. served: called when the pool has run.
 internal sealed class PoolCheck(TimeProvider time, Action served) : IThreadPoolWorkItem
 {
