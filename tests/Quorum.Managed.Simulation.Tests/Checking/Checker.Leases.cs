@@ -195,14 +195,21 @@ internal sealed partial class Checker
         return end - LeaseMargin;
     }
 
-    // A running process follows a reload of its own daemon within a second, even if no message comes back.
-    private static Moment? ReloadNoticedBy(UserProcess process) =>
-        process.Node.ReloadedAt.Ticks > 0 && process.Node.Daemon is { Runs: true, IsSynchronising: false } daemon
-            && daemon.StartedAt < process.Node.ReloadedAt
-            ? Moment.Later(
-                Moment.Later(process.Node.ReloadedAt, process.RenewsSince),
-                Moment.Later(daemon.ServesSince, daemon.TroubledUntil + LongestPause)) + TimeSpan.FromSeconds(1)
-            : null;
+    // A running process follows a reload of its own daemon within a second, even if no message comes back. It needs its
+    // thread pool for that only if it may have lost its connection to cmap.
+    private static Moment? ReloadNoticedBy(UserProcess process)
+    {
+        if (process.Node is not { ReloadedAt.Ticks: > 0, Daemon: { Runs: true, IsSynchronising: false } daemon } node
+            || daemon.StartedAt >= node.ReloadedAt)
+        {
+            return null;
+        }
+
+        Moment reads = Moment.Later(
+            Moment.Later(daemon.ServesSince, daemon.TroubledUntil + LongestPause), KeepsSince(process));
+        Moment connected = reads > process.StarvedSince - Slack ? Moment.Later(reads, process.WellSince) : reads;
+        return Moment.Later(node.ReloadedAt, connected) + TimeSpan.FromSeconds(1);
+    }
 
     // A published yes. Its times are true ones.
     private sealed class Lease(object monitor, Client client, QuorumSnapshot yes, Ring ring, Moment end)
