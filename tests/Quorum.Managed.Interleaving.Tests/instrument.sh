@@ -8,7 +8,8 @@ set -euo pipefail
 target=$1
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs
-    "$src"/Quorum.Managed.Ipc/Requests/{RequestQueue,Turn,Uninterrupted}.cs Scenarios/{Crowd,Request}Scenarios.cs)
+    "$src"/Quorum.Managed.Ipc/Requests/{RequestQueue,Turn,Uninterrupted}.cs
+    Scenarios/{Crowd,Request,Turn}Scenarios.cs)
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
     "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
@@ -64,6 +65,12 @@ copy Requests StaleTime RequestChannel '_takenAt = 0;(\s+return true;)' '\1'
 copy Requests Deserted RequestChannel 'CallNext\(waits: 0\);' ''
 # A running thread may always go first.
 copy Requests Unfair Turn 'first.Value.EndOfOvertaking.IsPast' 'first.Value.EndOfOvertaking.IsNever'
+# The first waiter may be overtaken for as long as any other.
+copy Requests Unshortened Turn 'Slice\(OvertakingTime\)' 'Remaining'
+# Each waiter may be overtaken when it becomes the first, however long it has waited.
+copy Requests Unlimited Turn 'After\(MostOvertakingTime\)' 'Never'
+# The end of overtaking moves later for a waiter that has stopped polling. Exit then relies on the poll of a sleeper.
+copy Requests MovedEnd Turn 'EndOfOvertaking.Slice\(OvertakingTime\)' 'OvertakingTime'
 # A waiter that has found the turn taken is not woken again.
 copy Requests Unwoken Turn 'waiter.IsWoken = false;' ''
 # A waiter that is no longer woken does not poll.

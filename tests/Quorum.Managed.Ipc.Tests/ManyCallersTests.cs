@@ -27,7 +27,7 @@ public class ManyCallersTests(IpcConnectionType transport) : RequestFixture(tran
         }
 
         // Longer than a thread may be overtaken.
-        Quiet.For(TimeSpan.FromMilliseconds(200));
+        Quiet.For(TimeSpan.FromMilliseconds(400));
         Peer.Respond(RawPeer.QuorateResponse(true));
         served.AddRange(Enumerable.Range(1, (2 * Threads) - 1).Select(_ => Answer()));
         await Wait.ForAsync(Task.WhenAll(callers));

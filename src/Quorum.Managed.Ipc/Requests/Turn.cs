@@ -6,7 +6,8 @@ namespace Quorum.Managed.Ipc;
 // fair: a thread that calls in a loop can keep the others out for seconds.
 //
 // Waiting threads get the turn in the order in which they came. Waking a thread takes longer than several requests. So
-// a running thread may go first, as with Go's mutex, but only until the first waiter has waited for OvertakingTime.
+// a running thread may go first, as with Go's mutex, but only until the first waiter has been the first for
+// OvertakingTime, or has waited for MostOvertakingTime in all.
 //
 // Invariant: while the turn is free and threads wait, the first of them has been woken, or it polls.
 internal sealed class Turn
@@ -16,8 +17,12 @@ internal sealed class Turn
     private const int MostVainWakeUps = 4;
     private static readonly TimeSpan PollingPause = TimeSpan.FromMilliseconds(1);
 
-    // A shorter time costs calls a second, because the threads then change more often.
-    private static readonly TimeSpan OvertakingTime = TimeSpan.FromMilliseconds(50);
+    // A waiter waits this long for each thread before it that calls in a loop. A shorter time costs calls a second,
+    // because the threads then change more often.
+    private static readonly TimeSpan OvertakingTime = TimeSpan.FromMilliseconds(1);
+
+    // Without this limit, a call behind thousands of threads would wait for seconds, and could time out.
+    private static readonly TimeSpan MostOvertakingTime = TimeSpan.FromMilliseconds(250);
 
     // Most turns end within this time, and a sleep would take longer.
     private static readonly TimeSpan SpinningTime = TimeSpan.FromMicroseconds(50);
@@ -53,6 +58,10 @@ internal sealed class Turn
             place = _unused.Last ?? _unused.AddLast(new Waiter());
             place.Value.Begin();
             Move(place, _waiters);
+            if (_waiters.First == place)
+            {
+                place.Value.BecomeFirst();
+            }
         }
 
         try
@@ -125,6 +134,11 @@ internal sealed class Turn
         Waiter? next;
         using (Uninterrupted.Enter(_lock))
         {
+            if (_waiters.First == place)
+            {
+                place.Next?.Value.BecomeFirst();
+            }
+
             Move(place, _unused);
             next = ChooseWaiterToWake();
         }
@@ -174,7 +188,10 @@ internal sealed class Turn
         {
             IsWoken = false;
             VainWakeUps = 0;
-            EndOfOvertaking = Deadline.After(OvertakingTime);
+            EndOfOvertaking = Deadline.After(MostOvertakingTime);
         }
+
+        // The end must never move later. A waiter whose end has passed sleeps, and Exit would then rely on its poll.
+        public void BecomeFirst() => EndOfOvertaking = Deadline.After(EndOfOvertaking.Slice(OvertakingTime));
     }
 }

@@ -13,6 +13,12 @@ internal sealed class AutoResetEvent(bool initialState)
 
     public bool WaitOne(TimeSpan timeout)
     {
+        if (Schedule.Current.LateSignals > 0 && Schedule.Next(8) != 0)
+        {
+            Schedule.Current.LateSignals--;
+            _isSet = true;
+        }
+
         // An endless wait consists of long ones. They must not hide a lost signal.
         long? limit = timeout > TimeSpan.FromMinutes(1) ? null : Stopwatch.After(timeout);
         bool wasSet = Interrupts.WaitUntil(() => _isSet, limit);

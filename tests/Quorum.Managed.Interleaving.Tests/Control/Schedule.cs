@@ -46,6 +46,9 @@ internal sealed class Schedule
     // Whether a thread can lose its processor for many milliseconds when it has released a Lock.
     public bool HoldsThreadsUp { get; set; }
 
+    // How many waits for a signal can still end at once, because a thread that was held up sets it for an earlier wait.
+    public int LateSignals { get; set; }
+
     public int ClockReadings { get; set; }
 
     public int Cost => _steps + ClockReadings;

@@ -16,13 +16,13 @@ internal sealed class CrowdScenarios
         _channel = new(_transport, _lifetime, 64);
     }
 
-    // Callers pile up while the daemon pauses. The seed says which of them await. Afterwards no caller that blocks
-    // is served before one that came earlier, or a second time before all others.
+    // Callers pile up while the daemon pauses for longer than any may be overtaken. The seed says which of them await.
+    // Afterwards no caller that blocks is served before one that came earlier, or a second time before all others.
     public static void Turns(int seed)
     {
         CrowdScenarios crowd = new();
         byte[] ids = [0, 1, 2, 3, 4];
-        crowd.Run(seed, pause: 100, [.. ids.Select(id => (Action)(() => Call(id)))]);
+        crowd.Run(seed, pause: 300, [.. ids.Select(id => (Action)(() => Call(id)))]);
         List<byte> sent = crowd._transport.Sent;
         foreach (byte id in ids.Where(Blocks))
         {
@@ -58,27 +58,6 @@ internal sealed class CrowdScenarios
             {
                 Expect.That(calls < 50, "a caller was starved");
                 crowd.Call(id, blocks);
-            }
-        }
-    }
-
-    // Threads take the turn again and again, and are held up at any moment, such as between a look at the turn and the
-    // next sleep. None sleeps on while the turn is kept free for it.
-    public static void HeldUp(int seed)
-    {
-        Turn turn = new();
-        int holders = 0;
-        Schedule.Run(seed, Loop, Loop, Loop);
-
-        void Loop()
-        {
-            Schedule.Current.HoldsThreadsUp = true;
-            for (int i = 0; i < 20; i++)
-            {
-                Expect.That(turn.TryEnter(Deadline.Never) && ++holders == 1, "two threads hold the turn");
-                Schedule.Pause(1);
-                holders--;
-                turn.Exit();
             }
         }
     }
