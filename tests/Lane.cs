@@ -28,6 +28,9 @@ internal static class Lane
     /// <summary>The part of <see cref="Leaders"/> that plays each kind of fault of an election.</summary>
     public const string Elections = nameof(Elections);
 
+    /// <summary>The part of <see cref="Leaders"/> that builds and runs the programs of docs/recipes.md.</summary>
+    public const string Jobs = nameof(Jobs);
+
     /// <summary>The arithmetic of votes, beside clusters with each option of votequorum.</summary>
     public const string Votes = nameof(Votes);
 

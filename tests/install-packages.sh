@@ -59,6 +59,9 @@ if [[ $1 != quick ]]; then
 fi
 if [[ $1 == all ]]; then
     need nft nftables
+    need nats-server nats-server
+    need haproxy haproxy
+    need curl curl
     need chromium chromium
     need lintian lintian
     need rpmlint rpmlint

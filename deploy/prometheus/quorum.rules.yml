@@ -16,6 +16,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ or $labels.instance "The job quorum" }} is not quorate, or does not answer'
+      # Only gateways with --leader have this metric. Keep "for" longer than a takeover, which grows with the lease
+      # duration. If the job has several clusters, add the label that tells them apart to "by".
+      - alert: QuorumNobodyLeads
+        expr: max by (job, election) (quorum_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No gateway reports that its node leads {{ $labels.election }}"
       # The gateway keeps running without an address, a state file or the command of --on-change.
       - alert: QuorumGatewayOutputFailed
         expr: quorum_output_failed == 1

@@ -16,6 +16,9 @@ public sealed partial class SourceTests
     // These programs stand for users' code, and are no tests.
     private const string UserPrograms = "tests/compatibility/";
 
+    // The programs of docs/recipes.md.
+    private const string Recipes = "tests/recipes/";
+
     // Work that the pages show. These files are no tests.
     private static readonly string[] Shown =
     [
@@ -31,6 +34,7 @@ public sealed partial class SourceTests
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
                 .Where(path => path is not BoundedWait && !Shown.Contains(path))
                 .Where(path => !path.StartsWith(Simulated, StringComparison.Ordinal))
+                .Where(path => !path.StartsWith(Recipes, StringComparison.Ordinal))
                 .Where(path => !path.StartsWith(UserPrograms, StringComparison.Ordinal)),
             Is.Empty,
             "a test waits for the event itself, with a time limit");
