@@ -50,8 +50,8 @@ internal sealed partial class Checker
         }
 
         Require(
-            now.Error is not ProcessPausedException || now.Error == last.Error
-                || Now - client.Process.Expiry.OnTimeSince < TimeSpan.FromSeconds(2),
+            now.Error is not ProcessPausedException { Pause.End: var end } || now.Error == last.Error
+                || TrueMoment(client.Process, end) - client.Process.Expiry.OnTimeSince < TimeSpan.FromSeconds(1),
             $"{client.Process} blames a pause, and has had none");
         client.SilentSince = now is { UnknownReason: QuorumUnknownReason.Stale, Error: null or ProcessPausedException }
             ? client.SilentSince ?? Now

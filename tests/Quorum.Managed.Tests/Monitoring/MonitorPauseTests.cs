@@ -76,6 +76,17 @@ public sealed class MonitorPauseTests
     }
 
     [Test]
+    public void Pause_is_not_named_again_after_another_error()
+    {
+        using MonitorCore core = Quorate(new() { RecoverySettleTime = TimeSpan.FromSeconds(5) });
+        _time.Pause(3);
+        Answer(core);
+        core.NotAnswered(new InvalidOperationException("refused"));
+        Answer(core);
+        Expect(core, QuorumUnknownReason.Settling, null);
+    }
+
+    [Test]
     public void Pause_that_the_yes_survives_changes_nothing()
     {
         using MonitorCore core = Quorate(new() { Assurance = QuorumAssurance.None });

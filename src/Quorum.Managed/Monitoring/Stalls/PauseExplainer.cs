@@ -23,9 +23,9 @@ internal sealed class PauseExplainer(QuorumMonitorOptions options, NodeLease? le
                 : options.MaxStaleness - options.EffectiveProbeInterval;
             _pause = pauses?.Find(survives) is { } pause ? new ProcessPausedException(pause) : null;
         }
-        else if (RequestTimeouts.IsTimeout(error))
+        else if (error is not null)
         {
-            // corosync does not answer now, so the pause no longer says why the state stays unknown.
+            // Something else keeps the state unknown now, such as a corosync that does not answer.
             _pause = null;
         }
 
