@@ -77,8 +77,9 @@ public sealed class ElectedTermTests : SimulatorFixture
         SharedTerm term = await LeadAsync(election);
 
         Time.Pause(1.2, collecting: 1.1);
-        Assert.That(term.EndReason, Does.Contain("paused for about 1.2 s, and garbage collection took 1.1 s"));
+        string? reason = term.EndReason;
         term.Leave();
+        Assert.That(reason, Does.Contain("paused for about 1.2 s, and garbage collection took 1.1 s"));
     }
 
     [Test]
