@@ -17,6 +17,9 @@ public sealed class FullPoolTests
         ResourceMoves,
     }
 
+    private const string Rule = "Something waits for the thread pool, which this test has blocked. A wait that begins "
+        + "on the renewal thread must end on it: see \"Threads\" in docs/design.md. ";
+
     private static readonly object[][] Losses =
     [
         [Guard.Live, Loss.DaemonHangs],
@@ -38,6 +41,7 @@ public sealed class FullPoolTests
         });
 
     [TestCaseSource(nameof(Losses))]
+    [Category(Lane.Quick)]
     public Task Caller_without_a_host_gets_the_timeout_after_a_loss(Guard guard, Loss loss) =>
         RunAsync(guard, hasHost: false, (program, nodes, name) =>
         {
@@ -65,15 +69,17 @@ public sealed class FullPoolTests
 
     [TestCase(Guard.Live)]
     [TestCase(Guard.Lease)]
+    [Category(Lane.Quick)]
     public Task Monitor_renews_its_yes_after_another_node_has_left(Guard guard) =>
         RunAsync(guard, hasHost: false, static async (program, nodes, _) =>
         {
             nodes.Cluster.Leave(3);
             await program.WriteLineAsync("renew");
-            Assert.That(await program.ReadLineAsync(Wait.Bound), Is.EqualTo("renewed"), program.Error);
+            Assert.That(await program.ReadLineAsync(Wait.Bound), Is.EqualTo("renewed"), Rule + program.Error);
         });
 
     [Test]
+    [Category(Lane.Quick)]
     public Task Elected_leader_keeps_telling_the_candidates_that_it_leads() =>
         RunAsync(Guard.Election, hasHost: false, static async (_, nodes, name) =>
         {
@@ -87,6 +93,7 @@ public sealed class FullPoolTests
         });
 
     [Test]
+    [Category(Lane.Quick)]
     public Task New_observer_learns_who_leads() =>
         RunAsync(Guard.Pacemaker, hasHost: false, static async (_, nodes, name) =>
         {
@@ -130,11 +137,23 @@ public sealed class FullPoolTests
                 [],
                 keepOutput: true);
             Assert.That(await program.ReadLineAsync(Wait.Bound), Is.EqualTo("works"), program.Error);
-            await play(program, nodes, name);
+            await PlayAsync(program);
         }
         finally
         {
             File.Delete("/dev/shm/" + ElectionGroups.Candidates(name));
+        }
+
+        async Task PlayAsync(NodeProcess program)
+        {
+            try
+            {
+                await play(program, nodes, name);
+            }
+            catch (TimeoutException e)
+            {
+                Assert.Fail(Rule + e.Message);
+            }
         }
     }
 }

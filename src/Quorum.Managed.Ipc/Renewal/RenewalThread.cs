@@ -7,7 +7,8 @@ namespace Quorum.Managed.Ipc;
 //
 // The rule: a wait that begins on this thread ends on it. That holds for a request, a socket, a Signal and a timer of a
 // RenewalClock. The awaits above them then continue on the same thread, and need not know about it. Task.Run,
-// SemaphoreSlim, CancelAsync, a cancelled Task.Delay and a second await of one task all need the pool instead.
+// SemaphoreSlim, CancelAsync, CallMode.PauseAsync, a timer without a clock or with TimeProvider.System, a cancelled
+// Task.Delay and a second await of one task all need the pool instead. PoolWaitTests and FullPoolTests look for them.
 internal static class RenewalThread
 {
     public static bool IsCurrent => RenewalTimer.IsRinging;

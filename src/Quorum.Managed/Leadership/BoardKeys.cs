@@ -3,7 +3,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // What a board needs from cmap, over one connection: the nodes' names, and the key by which Pacemaker chooses this
-// node. corosync reports each change of either, so it is asked only then.
+// node. corosync reports each change of either, so it is asked only then. Its readings run on the renewal thread
+// (docs/design.md, "Threads").
 internal sealed class BoardKeys(CmapConnection map, string key) : IAsyncDisposable
 {
     private readonly ConfigurationReader _configuration = new(ConfigurationDetail.Names);

@@ -2,7 +2,8 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// Keeps a candidate from claiming the lead beside a leader that Pacemaker chooses.
+// Keeps a candidate from claiming the lead beside a leader that Pacemaker chooses. It runs on the renewal thread
+// (docs/design.md, "Threads").
 // pacemaker: null if Pacemaker's presence alone is no obstacle. readRing: the members of the present ring.
 internal sealed class ClaimObstacle(
     string name, CpgConnection group, PacemakerPresence? pacemaker, Func<NodeList> readRing)

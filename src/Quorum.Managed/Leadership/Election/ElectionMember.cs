@@ -7,7 +7,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // This process as a member of an election's group: gives the rule the group's events, and says what the rule tells it
-// to. It lives until it is disposed or its connection ends.
+// to. It lives until it is disposed or its connection ends. Its loops run on the renewal thread (docs/design.md,
+// "Threads").
 internal sealed class ElectionMember : IAsyncDisposable
 {
     // How often the rule looks at the time. It also does so after each event.

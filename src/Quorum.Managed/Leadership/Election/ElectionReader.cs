@@ -2,7 +2,8 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
-// Reads the events of an election's group, and says when none was left to read.
+// Reads the events of an election's group, and says when none was left to read. Its loop runs on the renewal thread
+// (docs/design.md, "Threads").
 // read: gets each event. caughtUp: gets a time before which no event has come that is still unread.
 internal sealed class ElectionReader(
     CpgConnection group, TimeProvider time, Action<CpgNotification> read, Action<Moment> caughtUp)

@@ -4,7 +4,8 @@ using Quorum.Managed.Ipc;
 namespace Quorum.Managed;
 
 // The group in which this process sends messages to itself, for the leases of all its monitors of one daemon. It calls
-// no monitor, so none can hold up another.
+// no monitor, so none can hold up another. Once it has joined, its loop runs on the renewal thread (docs/design.md,
+// "Threads").
 //
 // The group is this connection's alone. So nobody else has to read its messages, its member's number cannot be taken,
 // and it never grows to a size that harms corosync (protocol-docs/cpg.md, "What harms the cluster").

@@ -1,7 +1,8 @@
 namespace Quorum.Managed;
 
 // Sends the pairs of messages of one connection that has joined its group, and reads its events. PairSchedule decides
-// when to send, and MessageProof what the messages prove. For one caller at a time.
+// when to send, and MessageProof what the messages prove. For one caller at a time. It runs on the renewal thread
+// (docs/design.md, "Threads").
 internal sealed class PairSender(CpgConnection connection, TimeProvider time)
 {
     private readonly MessageProof _proof = new(connection.Self!.Value);
