@@ -8,21 +8,21 @@ namespace Quorum.Managed.Ipc.Tests;
 public sealed class RenewalThreadTests
 {
     [Test]
-    public void Timers_ring_in_order_unless_they_were_disposed_or_postponed()
+    public void Timers_fire_in_order_unless_they_were_disposed_or_postponed()
     {
-        ConcurrentQueue<object?> rung = [];
+        ConcurrentQueue<object?> fired = [];
         using HeldRenewalThread held = new();
-        using RenewalTimer first = RenewalTimer.Start(rung.Enqueue, "first", TimeSpan.Zero);
-        RenewalTimer disposed = RenewalTimer.Start(rung.Enqueue, "disposed", TimeSpan.Zero);
-        using RenewalTimer postponed = RenewalTimer.Start(rung.Enqueue, "postponed", TimeSpan.Zero);
-        using RenewalTimer last = RenewalTimer.Start(rung.Enqueue, "last", TimeSpan.FromMilliseconds(1));
+        using ITimer first = RenewalThread.StartTimer(fired.Enqueue, "first", TimeSpan.Zero);
+        ITimer disposed = RenewalThread.StartTimer(fired.Enqueue, "disposed", TimeSpan.Zero);
+        using ITimer postponed = RenewalThread.StartTimer(fired.Enqueue, "postponed", TimeSpan.Zero);
+        using ITimer last = RenewalThread.StartTimer(fired.Enqueue, "last", TimeSpan.FromMilliseconds(1));
         disposed.Dispose();
         _ = disposed.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         _ = postponed.Change(TimeSpan.FromDays(40), Timeout.InfiniteTimeSpan);
         held.Dispose();
 
-        Wait.Until(() => rung.Contains("last"), "the last timer");
-        Assert.That(string.Join(' ', rung), Is.EqualTo("first last"));
+        Wait.Until(() => fired.Contains("last"), "the last timer");
+        Assert.That(string.Join(' ', fired), Is.EqualTo("first last"));
     }
 
     [Test]

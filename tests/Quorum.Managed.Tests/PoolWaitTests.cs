@@ -50,7 +50,7 @@ public sealed partial class PoolWaitTests
         "CallMode.PauseAsync: TimeProvider.get_System",
         "ElectionMember.LeadAsync: TaskCompletionSource.ctor",
         "PublishedSnapshot.ctor: TaskCompletionSource.ctor",
-        "RenewalTimer.StartOnPool: Timer.ctor",
+        "RenewalThread.StartOnPool: Timer.ctor",
         "RequestChannel.CallNext: ThreadPool.UnsafeQueueUserWorkItem",
         "RequestChannel.ctor: Timer.ctor",
         "SharedTerm.ctor: TaskCompletionSource.ctor",

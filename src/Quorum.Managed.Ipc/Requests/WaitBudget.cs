@@ -16,7 +16,7 @@ internal readonly record struct WaitBudget(int Waits, TimeSpan LongestWait, bool
     public static WaitBudget OfCaller => new(2, TimeSpan.FromMilliseconds(1), YieldsToPool: true);
 
     // For the renewal thread. A daemon that hangs must not hold up the monitors of another one.
-    public static WaitBudget OfRenewal => RenewalTimer.AreLate ? None : OfCaller with { YieldsToPool = false };
+    public static WaitBudget OfRenewal => RenewalThread.IsBehind ? None : OfCaller with { YieldsToPool = false };
 
     // For a thread of the pool. While it waits, an answer is seen at once. The timer would see it milliseconds later.
     public static WaitBudget OfPool =>

@@ -25,7 +25,7 @@ internal sealed class ConnectQueue(TimeProvider? time = null)
                 () => QuorumConnection.ConnectAsync(options, cancellationToken).AsTask(), cancellationToken);
             await Task.WhenAny(connecting, Task.Delay(LongestTurn, time ?? TimeProvider.System, cancellationToken))
                 .ConfigureAwait(false);
-            if (RenewalTimer.AreLate)
+            if (RenewalThread.IsBehind)
             {
                 // A new monitor has much to read. If they came faster than that, they would crowd out the running ones.
                 RenewalThread.Post(() => UserCode.Queue(() => turn.Release()));

@@ -25,7 +25,7 @@ for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs "${exec_files[@]}"; do
         # These talk to the kernel. Scheduling/ and Model/ have types in their place.
         */ThisProcess.cs | */IpcConnector.cs | */SetupSocket.cs | */UnixSocket.cs) continue ;;
         */Transports/*/* | */DaemonTransport.cs | */ResponseSpinner.cs | */ConnectionResources.cs) continue ;;
-        */SocketWatcher.cs | */ExpiryThread.cs | */RenewalTimer.cs) continue ;;
+        */SocketWatcher.cs | */ExpiryThread.cs | */RenewalThread.Timers.cs) continue ;;
     esac
     name=${file#"$src"/}
     IFS= read -rd '' "texts[$name]" <"$file" || true

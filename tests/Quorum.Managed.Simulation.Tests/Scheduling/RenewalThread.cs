@@ -4,24 +4,22 @@ namespace Quorum.Managed.Ipc;
 
 // Takes the place of the library's own, whose thread blocks. Its steps can interrupt each other here, as they do on the
 // thread pool if that thread cannot be started.
+internal static partial class RenewalThread
+{
+    public static bool IsCurrent => Scheduler.Runner == Runner.Renewal;
+
+    public static bool IsBehind => Scheduler.IsBusy && Chance.OneIn(50);
+
+    private static bool IsTimeSliceOver => IsBehind;
+
+    public static ITimer CreateTimer(TimerCallback callback, object? state) => new RenewalTimer(callback, state);
+}
+
 internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITimer
 {
     private readonly HashSet<ITimer> _armed = Scheduler.Current!.RenewalTimers;
 
-    public static bool IsRinging => Scheduler.Runner == Runner.Renewal;
-
-    public static bool AreLate => Scheduler.IsBusy && Chance.OneIn(50);
-
-    public static bool IsTurnOver => AreLate;
-
-    private Timer Timer => field ??= new(Ring, Runner.RenewalTimer);
-
-    public static RenewalTimer Start(TimerCallback callback, object? state, TimeSpan dueTime)
-    {
-        RenewalTimer timer = new(callback, state);
-        timer.Change(dueTime, Timeout.InfiniteTimeSpan);
-        return timer;
-    }
+    private Timer Timer => field ??= new(Fire, Runner.RenewalTimer);
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
@@ -42,7 +40,7 @@ internal sealed class RenewalTimer(TimerCallback callback, object? state) : ITim
         return default;
     }
 
-    private void Ring()
+    private void Fire()
     {
         _armed.Remove(this);
         callback(state);
