@@ -12,7 +12,7 @@ internal sealed class ClusterPoller : IAsyncDisposable
     private readonly TimeSpan _interval;
     private readonly ClusterViewReader _reader;
 
-    private readonly KeptConnection<CmapConnection> _statistics;
+    private readonly ReusedConnection<CmapConnection> _statistics;
     private readonly WakeUp _wake = new();
     private PolledCluster _latest = new(new ClusterView(), []);
 

@@ -4,9 +4,9 @@ namespace Quorum.Managed.Ipc;
 
 // Several requests, one behind the other, that the daemon does not answer. Only the last request gets an answer. It
 // changes nothing: its answer shows that the daemon has taken all of them, and the next sender waits for that answer.
-// On a transport without turns the last request is not needed, and is left out.
+// On a transport without lockstep the last request is not needed, and is left out.
 //
-// A batch is sent as a whole, or not at all. Only on a transport without turns can the time limit pass when a part has
+// A batch is sent as a whole, or not at all. Only without lockstep can the time limit pass when a part has
 // been sent.
 internal class Batch : PendingRequest
 {
@@ -44,7 +44,7 @@ internal class Batch : PendingRequest
             }
         }
 
-        int length = _length - (channel.HasTurns ? 0 : _lastLength);
+        int length = _length - (channel.SendsInLockstep ? 0 : _lastLength);
         _sent += channel.TrySendAll(_buffer.Span[_sent..length]);
         return _sent == length;
     }

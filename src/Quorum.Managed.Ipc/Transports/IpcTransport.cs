@@ -23,10 +23,10 @@ internal abstract class IpcTransport
     public abstract bool HasTakenRequests { get; }
 
     // Whether the daemon must have taken all requests before the next ones are sent.
-    public virtual bool HasTurns => true;
+    public virtual bool SendsInLockstep => true;
 
     // Sends several requests that follow each other in memory, each as long as its header says. Returns how many bytes
-    // were sent. A transport that has turns sends all or nothing.
+    // were sent. A transport in lockstep sends all or nothing.
     public virtual int TrySendAll(ReadOnlySpan<byte> requests) => throw new NotSupportedException();
 
     // Takes the response. Returns its length, or -1 if there is none yet. If the response is longer than the buffer,

@@ -9,6 +9,6 @@ internal sealed class RunningCalls(LossThreads? threads = null)
 
     public EndAlarms Alarms { get; } = new();
 
-    // Of the calls that wait for a renewal of the period, only the one that has this turn looks for it.
-    public SemaphoreSlim RenewalTurn { get; } = new(1);
+    // Of the calls that wait for a renewal of the period, only the one that holds this lock looks for it.
+    public SemaphoreSlim RenewalCheckLock { get; } = new(1);
 }

@@ -16,7 +16,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
     private readonly TimeProvider _clock;
 
     [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "Readers may wait.")]
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _gate = new(1, 1);
 
     private readonly ConfigurationReader _accepted = new(ConfigurationDetail.All);
     private readonly MembershipReader _quorum;
@@ -53,7 +53,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The reader was disposed.</exception>
     public async ValueTask<ClusterView> ReadAsync(CancellationToken cancellationToken = default)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
@@ -61,7 +61,7 @@ public sealed class ClusterViewReader : IAsyncDisposable
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 
@@ -69,13 +69,13 @@ public sealed class ClusterViewReader : IAsyncDisposable
     /// <returns>Completes when they are closed.</returns>
     public async ValueTask DisposeAsync()
     {
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _gate.WaitAsync().ConfigureAwait(false);
         _disposed = true;
         _quorum.Dispose();
         _votes.Dispose();
         _configuration.Dispose();
         _links.Dispose();
-        _turn.Release();
+        _gate.Release();
     }
 
     // First reads which nodes there are, and then the votes and links of these nodes.

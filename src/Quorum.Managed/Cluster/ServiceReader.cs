@@ -6,7 +6,7 @@ internal sealed class ServiceReader<TConnection>(
     ClusterPartKind kind, TimeProvider clock, Func<CancellationToken, ValueTask<TConnection>> connect) : IDisposable
     where TConnection : class, IDisposable
 {
-    private readonly KeptConnection<TConnection> _connection = new(connect);
+    private readonly ReusedConnection<TConnection> _connection = new(connect);
 
     public async ValueTask<ServiceResult<T>> ReadAsync<T>(
         Func<TConnection, CancellationToken, ValueTask<T>> read, CancellationToken cancellationToken)

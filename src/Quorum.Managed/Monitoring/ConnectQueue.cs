@@ -8,36 +8,36 @@ namespace Quorum.Managed;
 internal sealed class ConnectQueue(TimeProvider? time = null)
 {
     // If an attempt takes longer, the next one starts beside it.
-    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(50);
 
     // Has only the endpoints that are in use, because each simulator has a new one.
-    private readonly SharedObjects<QuorumEndpoint, SemaphoreSlim> _turns = new();
+    private readonly SharedObjects<QuorumEndpoint, SemaphoreSlim> _gates = new();
 
     public async Task<QuorumConnection> ConnectAsync(
         QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
         Task<QuorumConnection> connecting;
-        SemaphoreSlim turn = _turns.Acquire(options.Endpoint, static () => new SemaphoreSlim(1));
+        SemaphoreSlim gate = _gates.Acquire(options.Endpoint, static () => new SemaphoreSlim(1));
         try
         {
-            await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await gate.WaitAsync(cancellationToken).ConfigureAwait(false);
             connecting = Task.Run(
                 () => QuorumConnection.ConnectAsync(options, cancellationToken).AsTask(), cancellationToken);
-            await Task.WhenAny(connecting, Task.Delay(LongestTurn, time ?? TimeProvider.System, cancellationToken))
+            await Task.WhenAny(connecting, Task.Delay(HeadStart, time ?? TimeProvider.System, cancellationToken))
                 .ConfigureAwait(false);
             if (RenewalThread.IsBehind)
             {
                 // A new monitor has much to read. If they came faster than that, they would crowd out the running ones.
-                RenewalThread.Post(() => UserCode.Queue(() => turn.Release()));
+                RenewalThread.Post(() => UserCode.Queue(() => gate.Release()));
             }
             else
             {
-                turn.Release();
+                gate.Release();
             }
         }
         finally
         {
-            _ = _turns.Release(options.Endpoint);
+            _ = _gates.Release(options.Endpoint);
         }
 
         return await connecting.ConfigureAwait(false);

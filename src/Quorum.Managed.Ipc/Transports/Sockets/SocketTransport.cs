@@ -71,7 +71,7 @@ internal sealed class SocketTransport : DaemonTransport, IResponseSource
 
     // The kernel keeps datagrams separate, and the daemon reads the next one only when it can handle it. So several
     // requests may be on their way at the same time.
-    public override bool HasTurns => false;
+    public override bool SendsInLockstep => false;
 
     public override int TrySendAll(ReadOnlySpan<byte> requests)
     {

@@ -6,9 +6,9 @@ namespace Quorum.Managed;
 // connection costs corosync much more than a question does, so the connection is kept. For one caller at a time.
 internal sealed class GroupLookup : IDisposable
 {
-    private readonly KeptConnection<CpgConnection> _connection;
+    private readonly ReusedConnection<CpgConnection> _connection;
 
-    // connector: null if the caller already has the connector's turn.
+    // connector: null if the caller has already passed the connector's gate.
     public GroupLookup(CorosyncConnectionOptions options, ElectionConnector? connector = null)
     {
         _connection = new(stop => new(connector?.ConnectAsync(ConnectAsync, stop) ?? ConnectAsync(stop)));
