@@ -38,7 +38,7 @@ public sealed class ExitTests
             case "a callback blocks":
                 CancellationTokenSource lost = new();
                 _ = lost.Token.Register(Block);
-                LossSignal.Send(lost, null);
+                LossThreads.CancelOnOwnThread(lost, null);
                 return;
             case "a handler throws":
                 AppDomain.CurrentDomain.ProcessExit += static (_, _) => throw new IOException("The disk is full.");

@@ -12,9 +12,10 @@ requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,Pe
     Scenarios/{Crowd,Request,Turn}Scenarios.cs)
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
-    "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossSignal,QuoratePeriod,StartGate}.cs Scenarios/CoreScenarios.cs)
+    "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossThreads,QuoratePeriod,StartGate,TokenCanceller}.cs
+    Scenarios/CoreScenarios.cs)
 term=("$src"/Quorum.Managed/Leadership/SharedTerm.cs Scenarios/TermScenarios.cs)
-loss=("$src"/Quorum.Managed/Acting/{EndAlarm,IActingPeriod,LossSignal,LossThreads,RunningCalls}.cs
+loss=("$src"/Quorum.Managed/Acting/{EndAlarm,IActingPeriod,TokenCanceller,LossThreads,RunningCalls}.cs
     Scenarios/LossScenarios.cs)
 rm -rf "$target"
 mkdir -p "$target"

@@ -21,7 +21,7 @@ public sealed partial class PoolWaitTests
     private static readonly string[] ClassesOnPool =
     [
         // They run, stop or call a user's code.
-        "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "LossSignal", "LossThreads", "PeriodWork",
+        "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "TokenCanceller", "LossThreads", "PeriodWork",
         "PoolCheck", "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "UserCode", "WithoutPool",
 
         // They connect or clean up.

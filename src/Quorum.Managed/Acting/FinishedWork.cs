@@ -33,7 +33,7 @@ internal sealed class FinishedWork
             }
         }
 
-        LossSignal.Close(source, unobservedError);
+        TokenCanceller.CancelWithCallbacksOnPool(source, unobservedError);
     }
 
     // Quorum is lost. The callbacks run on the thread pool, because each of them may block.
@@ -63,7 +63,7 @@ internal sealed class FinishedWork
     {
         try
         {
-            LossSignal.Close(source, unobservedError);
+            TokenCanceller.CancelWithCallbacksOnPool(source, unobservedError);
         }
         catch (ObjectDisposedException e)
         {

@@ -50,7 +50,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
             // Readers of the state wait for this token, so it must not queue behind the callbacks of running calls.
             if (_users.Close() is { } users)
             {
-                LossSignal.Send(users, unobservedError);
+                LossThreads.CancelOnOwnThread(users, unobservedError);
             }
         }
         finally
@@ -66,7 +66,7 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
     // them: it holds the monitor's lock, and can be the one that ends all leases and terms of this process.
     private void TellWork(CancellationTokenSource work, bool isLost, Action<Exception>? unobservedError)
     {
-        LossSignal.Cancel(work, unobservedError);
+        TokenCanceller.Cancel(work, unobservedError);
         if (!isLost)
         {
             return;

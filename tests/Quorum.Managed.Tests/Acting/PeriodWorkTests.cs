@@ -216,7 +216,7 @@ public sealed class PeriodWorkTests
         using CancellationTokenSource lost = new();
         TaskCompletionSource<Exception> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _ = lost.Token.Register(static () => throw new FormatException("callback"));
-        LossSignal.Close(lost, reported.SetResult);
+        TokenCanceller.CancelWithCallbacksOnPool(lost, reported.SetResult);
         Assert.That((await Wait.ForAsync(reported.Task)).GetBaseException(), Is.InstanceOf<FormatException>());
     }
 

@@ -39,7 +39,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
     {
         if (Interlocked.CompareExchange(ref _whyLost, reason, null) is null)
         {
-            Threads.RunOwn(() => LossSignal.Cancel(_lost, null));
+            Threads.RunOwn(() => TokenCanceller.Cancel(_lost, null));
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class WithoutPool(Task task, LossThreads? elsewhere = null) : IN
     public void OnCompleted(Action continuation)
     {
         _ = task.ContinueWith(
-            _ => Arrive(continuation, LossSignal.IsCancelling ? elsewhere : null),
+            _ => Arrive(continuation, TokenCanceller.IsCancelling ? elsewhere : null),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.DenyChildAttach,
             TaskScheduler.Default);
