@@ -22,7 +22,7 @@ public sealed partial class PoolWaitTests
     [
         // They run, stop or call a user's code.
         "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "TokenCanceller", "LossThreads", "PeriodWork",
-        "PoolCheck", "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "UserCode", "WithoutPool",
+        "PoolCheck", "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "UserCode", "Continuation",
 
         // They connect or clean up.
         "ConnectQueue", "CpgMembership", "ElectionConnector", "LeaseGroups",

@@ -2,31 +2,41 @@ using System.Runtime.CompilerServices;
 
 namespace Quorum.Managed;
 
-// Awaiting it continues on the thread that completes the task, and ignores the task's outcome. An ordinary await goes
-// through the thread pool if that thread has a SynchronizationContext, or if the task completes as the await begins.
-// elsewhere: where code that may block continues if the task has already completed, or completes within the
-// cancellation of a token. With null, it stays on that thread.
-internal sealed class WithoutPool(Task task, LossThreads? elsewhere = null) : INotifyCompletion
+// Awaits a task, ignores its outcome, and chooses the thread that continues. An ordinary await goes through the thread
+// pool if the thread that completes the task has a SynchronizationContext, or if it completes as the await begins.
+internal sealed class Continuation : INotifyCompletion
 {
+    private readonly Task _task;
+    private readonly LossThreads? _threads;
+
     // The thread that awaits and the thread that completes both arrive. The second one continues.
     private int _arrivals;
 
-    public bool IsCompleted => elsewhere is null && task.IsCompleted;
+    private Continuation(Task task, LossThreads? threads) => (_task, _threads) = (task, threads);
 
-    public WithoutPool GetAwaiter() => this;
+    public bool IsCompleted => _threads is null && _task.IsCompleted;
+
+    // Continues on the thread that completes the task, or at once if the task has already completed.
+    public static Continuation OnCompletingThread(Task task) => new(task, null);
+
+    // Continues on the thread that completes the task too. But if the task has already completed, or completes within
+    // the cancellation of a token, that thread may have more to cancel. One of these threads then continues instead.
+    public static Continuation OnThreadThatMayBlock(Task task, LossThreads threads) => new(task, threads);
+
+    public Continuation GetAwaiter() => this;
 
     public void OnCompleted(Action continuation)
     {
-        _ = task.ContinueWith(
-            _ => Arrive(continuation, TokenCanceller.IsCancelling ? elsewhere : null),
+        _ = _task.ContinueWith(
+            _ => Arrive(continuation, TokenCanceller.IsCancelling ? _threads : null),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.DenyChildAttach,
             TaskScheduler.Default);
-        Arrive(continuation, elsewhere);
+        Arrive(continuation, _threads);
     }
 
     // Reading the exception keeps .NET from reporting it as unobserved.
-    public void GetResult() => _ = task.Exception;
+    public void GetResult() => _ = _task.Exception;
 
     private void Arrive(Action continuation, LossThreads? threads)
     {
