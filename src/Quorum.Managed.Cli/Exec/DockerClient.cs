@@ -1,4 +1,5 @@
 using System.Text;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed.Cli;
 
@@ -25,7 +26,7 @@ internal static class DockerClient
             reader.Start();
             _ = reader.Join(ReadTimeout);
         }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        catch (Exception e) when (ThreadLimit.IsCauseOf(e))
         {
             // The limit of processes is reached. The command may still be able to start.
         }

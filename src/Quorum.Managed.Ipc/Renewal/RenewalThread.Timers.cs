@@ -63,7 +63,7 @@ internal static partial class RenewalThread
                 new Thread(Run) { IsBackground = true, Name = "quorum renewal" }.UnsafeStart();
                 _hasThread = true;
             }
-            catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+            catch (Exception e) when (ThreadLimit.IsCauseOf(e))
             {
                 _nextStart = Deadline.After(PauseAfterFailedStart);
             }

@@ -2,6 +2,8 @@ using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Xml;
+using Quorum.Managed.Ipc;
+
 using static Quorum.Managed.Programs.SpawnCalls;
 
 namespace Quorum.Managed.Programs;
@@ -78,11 +80,11 @@ internal static class PacemakerTool
                 await EndAsync(pid.Value).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TaskSchedulerException
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException || ThreadLimit.IsCauseOf(e)
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return e is OperationCanceledException ? new(null, ToolFailure.Late(command[0]))
-                : pid is null || e is TaskSchedulerException ? CannotStart(e.Message)
+                : pid is null || ThreadLimit.IsCauseOf(e) ? CannotStart(e.Message)
                 : new(null, ToolFailure.Failed(command[0], e.Message));
         }
 

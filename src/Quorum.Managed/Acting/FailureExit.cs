@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed;
@@ -51,7 +52,7 @@ internal static class FailureExit
         {
             new Thread(step) { Name = "quorum exit" }.UnsafeStart();
         }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        catch (Exception e) when (ThreadLimit.IsCauseOf(e))
         {
             Exit();
         }

@@ -1,3 +1,5 @@
+using Quorum.Managed.Ipc;
+
 namespace Quorum.Managed;
 
 // The grace of work that has just been told to stop. The expiry thread times it, because the work may fill the thread
@@ -37,7 +39,7 @@ internal sealed class GraceTimer : IDisposable
         {
             _timer = ExpiryThread.Create(work.Time, Check);
         }
-        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        catch (Exception e) when (ThreadLimit.IsCauseOf(e))
         {
             // The expiry thread has ended with the last monitor, and this process can start no other.
             Over = Task.Delay(work.Grace, work.Time);
@@ -75,7 +77,7 @@ internal sealed class GraceTimer : IDisposable
             return Task.Factory.StartNew(
                 read, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default);
         }
-        catch (TaskSchedulerException)
+        catch (Exception e) when (ThreadLimit.IsCauseOf(e))
         {
             // The pool needs another thread, and can start none.
             return new TaskCompletionSource<Moment>().Task;
