@@ -21,8 +21,8 @@ public sealed partial class PoolWaitTests
     private static readonly string[] ClassesOnPool =
     [
         // They run, stop or call a user's code.
-        "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "TokenCanceller", "LossThreads", "PeriodWork",
-        "PoolCheck", "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "UserCode", "Continuation",
+        "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "LossThreads", "PeriodWork", "PoolCheck",
+        "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "TokenCanceller", "UserCode", "Continuation",
 
         // They connect or clean up.
         "ConnectQueue", "CpgMembership", "ElectionConnector", "LeaseGroups",

@@ -3,7 +3,8 @@ namespace Quorum.Managed;
 // A connection that is made when it is first needed, and kept for the next use. If a use fails, the connection is
 // closed, because its state is then unknown, unless the use says that a late answer does no harm. For one caller at a
 // time.
-internal sealed class ReusedConnection<TConnection>(Func<CancellationToken, ValueTask<TConnection>> connect) : IDisposable
+internal sealed class ReusedConnection<TConnection>(Func<CancellationToken, ValueTask<TConnection>> connect)
+    : IDisposable
     where TConnection : class, IDisposable
 {
     private TConnection? _connection;

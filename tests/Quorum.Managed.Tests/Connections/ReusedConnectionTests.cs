@@ -34,7 +34,8 @@ public sealed class ReusedConnectionTests
             await connection.UseAsync((_, _) => ValueTask.FromResult(_connected), CancellationToken.None), Is.EqualTo(3));
     }
 
-    private static void Fail(ReusedConnection<MemoryStream> connection, QuorumException error, bool mayBeLate) => Assert.That(
+    private static void Fail(
+        ReusedConnection<MemoryStream> connection, QuorumException error, bool mayBeLate) => Assert.That(
         async () => await connection.UseAsync<int>((_, _) => throw error, CancellationToken.None, mayBeLate),
         Throws.Exception.SameAs(error));
 
