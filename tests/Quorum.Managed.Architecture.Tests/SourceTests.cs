@@ -19,6 +19,9 @@ public sealed partial class SourceTests
     // The programs of docs/recipes.md.
     private const string Recipes = "tests/recipes/";
 
+    // Its programs are texts for the analyzer, and nothing runs them.
+    private const string AnalyzedWaits = "tests/Quorum.Managed.Analyzers.Tests/SkippedStopTests.cs";
+
     // Work that the pages show. These files are no tests.
     private static readonly string[] Shown =
     [
@@ -32,7 +35,7 @@ public sealed partial class SourceTests
             Repository.Sources("tests")
                 .Where(path => SleepCall().IsMatch(File.ReadAllText(path)))
                 .Select(path => Path.GetRelativePath(Repository.Root, path))
-                .Where(path => path is not BoundedWait && !Shown.Contains(path))
+                .Where(path => path is not (BoundedWait or AnalyzedWaits) && !Shown.Contains(path))
                 .Where(path => !path.StartsWith(Simulated, StringComparison.Ordinal))
                 .Where(path => !path.StartsWith(Recipes, StringComparison.Ordinal))
                 .Where(path => !path.StartsWith(UserPrograms, StringComparison.Ordinal)),
