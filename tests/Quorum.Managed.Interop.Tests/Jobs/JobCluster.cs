@@ -69,12 +69,15 @@ internal sealed class JobCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a program that may lead. Its priority keeps other tests from using up its grace.</summary>
+    /// <summary>
+    /// Starts a program that may lead. Its priority keeps other tests from using up its grace. So does its own session,
+    /// where the kernel shares the processors between sessions.
+    /// </summary>
     public JobProcess StartProgram(int node, params string[] command) => new(
         Start(
             node,
             [
-                "nice", "-n", "-10", "env", "-C", Folder, $"WORK_LOCK={Folder}/lock",
+                "setsid", "nice", "-n", "-10", "env", "-C", Folder, $"WORK_LOCK={Folder}/lock",
                 $"WORK_IGNORES_CANCELLATION={JobsIgnoreCancellation}", $"ConnectionStrings__Nats=nats://{_network}3",
                 $"ConnectionStrings__Billing=Host={_network}3;Database=postgres;Username=billing", .. command,
             ]),
