@@ -1,5 +1,4 @@
 using System.Text;
-using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed.Cli;
 
@@ -26,7 +25,7 @@ internal static class DockerClient
             reader.Start();
             _ = reader.Join(ReadTimeout);
         }
-        catch (Exception e) when (ThreadLimit.IsCauseOf(e))
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
             // The limit of processes is reached. The command may still be able to start.
         }

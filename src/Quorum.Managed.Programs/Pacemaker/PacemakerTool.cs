@@ -2,8 +2,6 @@ using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Xml;
-using Quorum.Managed.Ipc;
-
 using static Quorum.Managed.Programs.SpawnCalls;
 
 namespace Quorum.Managed.Programs;
@@ -80,11 +78,11 @@ internal static class PacemakerTool
                 await EndAsync(pid.Value).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException || ThreadLimit.IsCauseOf(e)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TaskSchedulerException
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return e is OperationCanceledException ? new(null, ToolFailure.Late(command[0]))
-                : pid is null || ThreadLimit.IsCauseOf(e) ? CannotStart(e.Message)
+                : pid is null || e is TaskSchedulerException ? CannotStart(e.Message)
                 : new(null, ToolFailure.Failed(command[0], e.Message));
         }
 
