@@ -12,6 +12,9 @@ internal sealed class PauseWatch(TimeProvider time, Func<TimeSpan> collected)
     // A thread that wakes less late than this has only waited for its turn on a busy machine.
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(250);
 
+    // A pause can have begun at any time during the sleep before it.
+    private static readonly TimeSpan Inaccuracy = TimeSpan.FromMilliseconds(150);
+
     // A yes or a term can also end a moment after a pause, before the answer that would have renewed it has come.
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(1.5);
 
@@ -35,15 +38,15 @@ internal sealed class PauseWatch(TimeProvider time, Func<TimeSpan> collected)
         }
     }
 
-    // The pause that explains why a yes or a term has just ended; null if there is none. survives: how long a pause
-    // that yes or term outlasts in any case. A much shorter pause explains nothing, and must not hide a hung corosync.
-    public ProcessPause? Find(TimeSpan survives)
+    // The pause that explains why a yes or a term has just ended; null if there is none. shortest: a shorter pause
+    // cannot have ended that yes or term, and must not hide a hung corosync.
+    public ProcessPause? Find(TimeSpan shortest)
     {
         Moment now = time.Now();
         TimeSpan total = collected();
         lock (_lock)
         {
-            return LongestRecent(now, total) is { } pause && pause.Length >= survives / 2 ? pause : null;
+            return LongestRecent(now, total) is { } pause && pause.Length + Inaccuracy >= shortest ? pause : null;
         }
     }
 

@@ -53,7 +53,7 @@ public sealed class MonitorPauseTests
     }
 
     [Test]
-    public void Hang_of_corosync_is_no_pause_even_if_a_short_one_falls_into_it([Values(0, 0.5)] double pause)
+    public void Hang_of_corosync_is_no_pause_even_if_a_short_one_falls_into_it([Values(0, 0.5, 1)] double pause)
     {
         using MonitorCore core = Quorate(new() { Assurance = QuorumAssurance.None });
         _time.Advance(TimeSpan.FromSeconds(1.9));

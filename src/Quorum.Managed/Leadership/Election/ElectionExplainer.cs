@@ -7,8 +7,9 @@ internal sealed class ElectionExplainer(
     private (string? Reason, bool IsOrdinary) _wait;
     private string? _warning;
 
-    // The pause of this process that has just ended its term, or has left the work too little of it.
-    public string? Pause => PauseWatch.Of(time).Find(ElectionRule.MinRemaining(lease.MinRemaining))?.ToString();
+    // The pause of this process that has just ended its term, or has left the work too little of it. The work's
+    // grace is not known here, and is taken as half of what a term has left at the least.
+    public string? Pause => PauseWatch.Of(time).Find(ElectionRule.MinRemaining(lease.MinRemaining) / 2)?.ToString();
 
     // Why the time of a term has run out, or is about to.
     public string WhyNotRenewed(bool isConnected) =>
