@@ -107,6 +107,8 @@ public sealed class SkippedStopTests
     [TestCase("System.Diagnostics.Debug.Fail(\"never\");")]
     [TestCase("GC.KeepAlive(timer);")]
     [TestCase("Console.WriteLine(term.ToString());")]
+    [TestCase("Console.Error.WriteLine(1);")]
+    [TestCase("await Console.Out.WriteLineAsync(\"stopped\");")]
     [TestCase("Stopped(logger);")]
     [TestCase("if (logger?.IsEnabled(default) == true) Stopped(logger);")]
     [TestCase("async Task StopAsync() { " + Stop + " }")]
