@@ -18,10 +18,10 @@ internal sealed class DailyReport(ILeaderElection election, NpgsqlDataSource dat
         {
             // The latest run that is due: today's, or else yesterday's.
             DateTime due = (DateTime.UtcNow - timeOfDay).Date + timeOfDay;
-            if (await QueryAsync("SELECT due FROM report_runs WHERE due >= $1", due, lost) is null)
+            if (await QueryAsync("SELECT due FROM report_runs WHERE due >= $1", due).WaitAsync(lost) is null)
             {
                 await Work.RunAsync($"Report of {due:u}", lost);
-                await QueryAsync("INSERT INTO report_runs VALUES ($1) ON CONFLICT DO NOTHING", due, lost);
+                await QueryAsync("INSERT INTO report_runs VALUES ($1) ON CONFLICT DO NOTHING", due).WaitAsync(lost);
             }
 
             DateTime next = due.AddDays(1);
@@ -33,10 +33,11 @@ internal sealed class DailyReport(ILeaderElection election, NpgsqlDataSource dat
         }
     }
 
-    private async Task<object?> QueryAsync(string sql, DateTime due, CancellationToken lost)
+    // The callers only stop waiting. To cancel a query, Npgsql needs the server, which a cut-off node cannot reach.
+    private async Task<object?> QueryAsync(string sql, DateTime due)
     {
         await using NpgsqlCommand command = database.CreateCommand(sql);
         command.Parameters.AddWithValue(due);
-        return await command.ExecuteScalarAsync(lost);
+        return await command.ExecuteScalarAsync();
     }
 }

@@ -19,8 +19,10 @@ internal static class WebPages
         RouteGroupBuilder orders = app.MapGroup("/orders").RequireQuorum();
         orders.MapPut("/{id:int}", static async (int id, CancellationToken cancellationToken) =>
         {
-            // The token is also cancelled when quorum is lost.
-            await File.WriteAllTextAsync($"/mnt/shared/order-{id}", "ordered", cancellationToken);
+            // The token is also cancelled when quorum is lost. A cancelled write must not damage the stored order.
+            string draft = $"/mnt/shared/draft-{Guid.NewGuid()}";
+            await File.WriteAllTextAsync(draft, "ordered", cancellationToken);
+            File.Move(draft, $"/mnt/shared/order-{id}", overwrite: true);
             return Results.NoContent();
         });
         app.MapHealthChecks("/health");

@@ -39,6 +39,24 @@ public sealed class DatabaseJobTests : JobFixture
     }
 
     [Test]
+    public async Task Daily_jobs_process_survives_a_cut_during_a_query()
+    {
+        string[] program = [.. await Builds.CommandOfAsync("DailyJob"), At(DateTime.UtcNow.AddHours(-1))];
+        await using JobCluster nodes = await JobCluster.StartAsync();
+        await nodes.StartDatabaseAsync();
+        await nodes.QueryAsync(RecipePage.Block("sql"));
+        NodeProcess obstacle = await BeginAsync(nodes, "LOCK TABLE report_runs");
+        JobProcess first = nodes.StartProgram(1, program);
+        await UntilSessionsWaitAsync(nodes, "1");
+
+        await nodes.CutOffAsync(1);
+        JobProcess second = nodes.StartProgram(2, program);
+        await obstacle.WriteLineAsync("ROLLBACK;");
+        await second.UntilJobAsync();
+        Assert.That(await first.StopAsync(), Is.Zero);
+    }
+
+    [Test]
     public async Task Daily_job_starts_when_its_time_has_come()
     {
         string[] program = await Builds.CommandOfAsync("DailyJob");
