@@ -7,7 +7,7 @@ public sealed class PauseWatchTests
 
     private PausableClock _time = null!;
 
-    private string? Pause => _time.Pauses.Find(survives: TimeSpan.Zero)?.ToString();
+    private string? Pause => _time.Pauses.Find(shortest: TimeSpan.Zero)?.ToString();
 
     [SetUp]
     public void Create()
