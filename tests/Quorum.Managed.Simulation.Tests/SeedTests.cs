@@ -3,7 +3,7 @@ namespace Quorum.Managed.Simulation.Tests;
 // The library as it is, through fixed seeds. tests/simulate.sh runs others.
 public sealed class SeedTests
 {
-    [TestCase(50)]
+    [TestCase(100)]
     [TestCase(150, Category = Lane.Rare)]
     [Category(Lane.Slow)]
     public void Fixed_seeds_break_no_promise(int seeds)
