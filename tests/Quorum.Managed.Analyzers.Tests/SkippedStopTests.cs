@@ -19,6 +19,7 @@ public sealed class SkippedStopTests
         private static Microsoft.Extensions.Logging.ILogger logger = null!;
         private static Timer? timer;
         private static bool leads;
+        private interface ILog { void Info(string text); }
         private static Task UntilCancelled(CancellationToken token) => Task.Delay(-1, token);
         private static async Task UntilLost(CancellationToken token) { await Task.Delay(-1, token); }
         private static async Task Quietly(CancellationToken token) { try { await Task.Delay(-1, token); } catch { } }
@@ -109,6 +110,8 @@ public sealed class SkippedStopTests
     [TestCase("Console.WriteLine(term.ToString());")]
     [TestCase("Console.Error.WriteLine(1);")]
     [TestCase("await Console.Out.WriteLineAsync(\"stopped\");")]
+    [TestCase("await Console.Error.WriteLineAsync(\"stopped\").ConfigureAwait(false);")]
+    [TestCase("((ILog)null!).Info(\"stopped\");")]
     [TestCase("Stopped(logger);")]
     [TestCase("if (logger?.IsEnabled(default) == true) Stopped(logger);")]
     [TestCase("async Task StopAsync() { " + Stop + " }")]
@@ -159,6 +162,19 @@ public sealed class SkippedStopTests
         Assert.That(
             found.Single().GetMessage(CultureInfo.InvariantCulture),
             Does.Contain("'finally'").And.Contain("'using'").And.Contain("cancel running jobs and wait for them"));
+    }
+
+    [Test]
+    public Task Stop_with_ConfigureAwait_gets_a_warning() =>
+        CheckAsync($"{Wait} «await scheduler.StopAsync(default).ConfigureAwait(false);»");
+
+    // There are more ways from the last variable to the first than a build could ever follow.
+    [Test]
+    public Task Build_ends_if_each_of_many_variables_is_made_from_the_two_before()
+    {
+        IEnumerable<string> sums = Enumerable.Range(2, 80).Select(static i => $"long v{i} = v{i - 1} + v{i - 2};");
+        string body = $"long v0 = 0, v1 = 1; {string.Concat(sums)} {Wait} «timer!.Change(v81, v81);»";
+        return Task.Run(() => CheckAsync(body)).WaitAsync(TimeSpan.FromMinutes(5));
     }
 
     private static Task CheckAsync(string body) => Code.CheckAsync(new LeftRunningAnalyzer(), Service(body));

@@ -69,6 +69,21 @@ public sealed class ElectedTermTests : SimulatorFixture
         Assert.That(term.Term.EndReason, Does.Contain("paused for about 60 s"));
     }
 
+    [Test]
+    public async Task Short_pause_does_not_hide_that_messages_are_lost()
+    {
+        await using LeaderElection election = Create(1, null);
+        SharedTerm term = await LeadAsync(election);
+
+        LoseMessages();
+        await TickUntilAsync(() => term.RenewEnd() - Time.Now() < TimeSpan.FromSeconds(1));
+        Time.Pause(1.2);
+        _ = term.RenewEnd();
+        term.Leave();
+        Assert.That(term.Term.EndReason, Does.Contain("messages did not get through").And.Contain("LeaseDuration"));
+        Assert.That(term.Term.EndReason, Does.Contain("paused for about 1.2 s"));
+    }
+
     // The work is told to stop one grace before the end, and a renewal can come before anybody asks why.
     [Test]
     public async Task Term_that_looks_healthy_just_after_a_pause_names_the_pause()
