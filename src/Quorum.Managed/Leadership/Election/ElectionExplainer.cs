@@ -9,14 +9,16 @@ internal sealed class ElectionExplainer(
 
     // The pause of this process that has just ended its term, or has left the work too little of it. The work's
     // grace is not known here, and is taken as half of what a term has left at the least.
-    public string? Pause => PauseWatch.Of(time).Find(ElectionRule.MinRemaining(lease.MinRemaining) / 2)?.ToString();
+    public string? Pause => FindPause(MinRemaining / 2);
+
+    private TimeSpan MinRemaining => ElectionRule.MinRemaining(lease.MinRemaining);
 
     // Why the time of a term has run out, or is about to.
     public string WhyNotRenewed(bool isConnected) =>
         !isConnected ? ElectionReasons.Disconnected
         : lease.IsInquorate ? ElectionReasons.NotQuorate
         : lease.Problem is { } problem ? "this node has no lease. " + problem.Message.TrimEnd('.')
-        : Pause ?? ElectionReasons.NotRenewed(durations, lease.NeededDuration);
+        : FindPause(MinRemaining) ?? NotRenewed();
 
     public void Stepped(Moment now, bool isCandidate)
     {
@@ -37,4 +39,10 @@ internal sealed class ElectionExplainer(
             reports.Warns(warning);
         }
     }
+
+    private string? FindPause(TimeSpan shortest) => PauseWatch.Of(time).Find(shortest)?.ToString();
+
+    // A healthy term outlasts a shorter pause, so such a pause must not hide that messages may be lost too.
+    private string NotRenewed() =>
+        ElectionReasons.NotRenewed(durations, lease.NeededDuration) + (Pause is { } pause ? $". Also, {pause}" : "");
 }
