@@ -89,14 +89,18 @@ internal static class SkippedStops
     };
 
     // The variables that code names or declares, and those from which it has got them.
-    private static IEnumerable<ISymbol> Variables(IOperation code) => code.DescendantsAndSelf()
+    private static IEnumerable<ISymbol> Variables(IOperation code) => Variables(code, []);
+
+    // Many ways can lead to one value, and following each of them could take hours.
+    private static IEnumerable<ISymbol> Variables(IOperation code, HashSet<IOperation> followed) => code
+        .DescendantsAndSelf()
         .Where(static each => each.Type?.Name != "CancellationToken")
-        .SelectMany(static each => each switch
+        .SelectMany(each => each switch
         {
             IVariableDeclaratorOperation declared => [declared.Symbol],
-            ILocalReferenceOperation variable
-                when Rules.InitialValue(variable) is { } value && value.Syntax.Span.End < each.Syntax.SpanStart =>
-                Variables(value).Append(variable.Local),
+            ILocalReferenceOperation variable when Rules.InitialValue(variable) is { } value
+                && value.Syntax.Span.End < each.Syntax.SpanStart && followed.Add(value) =>
+                Variables(value, followed).Append(variable.Local),
             ILocalReferenceOperation variable => [variable.Local],
             IParameterReferenceOperation parameter => [parameter.Parameter],
             IMemberReferenceOperation member and not IMethodReferenceOperation => [member.Member],
@@ -109,6 +113,7 @@ internal static class SkippedStops
         IThrowOperation or ILocalFunctionOperation or IAnonymousFunctionOperation => false,
         IReturnOperation { ReturnedValue: { } value } =>
             (value is IAwaitOperation || value.Type?.Name is "Task" or "ValueTask") && Acts(value),
+        IInvocationOperation { TargetMethod.Name: "ConfigureAwait", Instance: IInvocationOperation call } => Acts(call),
         IInvocationOperation call => !Rules.Logs(call) && call.TargetMethod.Name
             is not ("KeepAlive" or "ThrowIfCancellationRequested" or "FromResult" or "FromCanceled" or "FromException"),
         IAssignmentOperation { Target: ILocalReferenceOperation variable } assignment =>
