@@ -182,8 +182,10 @@ internal sealed partial class Checker
         UserProcess process = stint.Process;
         stint.ToldAt = Now;
 
-        // The callbacks of finished work run on the pool. While they wait for it, the lost yes can come back.
-        bool hasWaited = Now - process.WellSince < Slack && stint.Client.YesSince > stint.EndedAt;
+        // The callbacks of finished work run on the pool. While they wait for it, the lost yes can come back, or the
+        // program can stop.
+        bool hasWaited = Now - process.WellSince < Slack
+            && (stint.Client.YesSince > stint.EndedAt || process.StoppingSince < process.WellSince);
         Require(
             stint is not { Ending: Ending.ClearlyFinished, Job.Leads: false } || MayPause(stint.Client) || hasWaited
                 || (process.StoppingSince is not null && process is HostedProcess)
