@@ -8,11 +8,6 @@ internal static class Finalizers
 {
     private static int s_collections;
 
-    // If memory ends while .NET stores the exception of a failed connect in its task, nobody can read that exception.
-    // The task's finalizer then reports it to TaskScheduler. .NET can crash if it lacks the memory to initialize a
-    // class, so that class is initialized before the first connect.
-    public static void Prepare() => GC.KeepAlive(TaskScheduler.Default);
-
     public static void RunIfDue()
     {
         int collections = GC.CollectionCount(0);

@@ -17,7 +17,7 @@ internal static unsafe class Libquorum
     {
         try
         {
-            Finalizers.Prepare();
+            FailureClasses.Initialize();
             Finalizers.RunIfDue();
             Client client = new(model, quorumCallback, nodeListCallback) { Context = context };
             *type = (uint)client.Connection.QuorumType;

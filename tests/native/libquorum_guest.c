@@ -554,6 +554,7 @@ static void connect_and_ask(void)
     CHECK(error == CS_OK || error == CS_ERR_NO_MEMORY);
 }
 
+// COUNT kilobytes are left. They decide which allocation of a connect is the first to fail.
 static void connect_with_little_memory(void)
 {
     CHECK(try_open_first_model(&shared) == CS_OK);
@@ -565,10 +566,21 @@ static void connect_with_little_memory(void)
     ask(shared);
 }
 
-// The kilobytes that are left decide which allocation of a connect is the first to fail.
-static void no_memory_at_any_moment(void)
+// The handles stay open, so .NET's heap is full at the library's first exception. COUNT handles come before the limit.
+static void first_failure_without_memory(void)
 {
-    for (count = 0; count <= 384; count += 8) in_child(connect_with_little_memory);
+    quorum_handle_t handle;
+    cs_error_t error;
+    for (long i = 0; i < count; i++) CHECK(try_open_first_model(&shared) == CS_OK);
+    fill_memory(RLIMIT_DATA);
+    while ((error = try_open_first_model(&handle)) == CS_OK) {}
+    CHECK(error == CS_ERR_NO_MEMORY);
+    for (int i = 0; i < 20; i++) connect_and_ask();
+    CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) == 0);
+    ask(shared);
+    CHECK(try_open_first_model(&handle) == CS_OK);
+    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES_ONLY) == CS_OK);
+    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES_ONLY) == CS_ERR_EXIST);
 }
 
 // A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits
@@ -654,7 +666,7 @@ int main(int length, char **arguments)
         CASE(keeps_errno), CASE(closed_descriptor), CASE(few_descriptors), CASE(little_address_space),
         CASE(little_data), CASE(no_address_space_left), CASE(no_data_left), CASE(many_handles), CASE(locked_memory),
         CASE(no_more_threads), CASE(without_proc), CASE(no_leak), CASE(process_stays_as_it_was),
-        CASE(fork_shares_events), CASE(no_memory_at_any_moment),
+        CASE(fork_shares_events), CASE(connect_with_little_memory), CASE(first_failure_without_memory),
     };
     setvbuf(stdout, NULL, _IONBF, 0);
     sem_init(&is_ready, 0, 0);

@@ -33,8 +33,16 @@ public sealed class LibquorumGuestTests : CorosyncFixture
     [TestCase("little_data")]
     [TestCase("no_address_space_left")]
     [TestCase("no_data_left")]
-    [TestCase("no_memory_at_any_moment")]
     public Task Program_is_not_harmed(string name) => ExpectOkAsync(ClusterIpc.SharedMemory, Guest, name);
+
+    // Each amount is a test of its own. Beside the other lanes, all of them together can take longer than Wait.Bound.
+    [Test]
+    public Task Program_survives_the_end_of_memory_at_any_step_of_a_connect([Range(0, 384, 8)] int kilobytes) =>
+        ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "connect_with_little_memory", $"{kilobytes}");
+
+    [Test]
+    public Task First_call_that_fails_returns_even_without_memory([Range(2, 30, 2)] int openHandles) =>
+        ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "first_failure_without_memory", $"{openHandles}");
 
     [Test]
     public Task Program_is_not_harmed_on_either_transport(

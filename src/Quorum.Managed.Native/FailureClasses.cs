@@ -1,0 +1,22 @@
+using System.Buffers;
+
+namespace Quorum.Managed.Native;
+
+// The classes of .NET that only a failing call uses. .NET initializes a class at its first use, and never tries again
+// if it lacks the memory. A call may fail for just that reason, so they are initialized before the first connect.
+internal static class FailureClasses
+{
+    public static void Initialize()
+    {
+        // Each exception uses AppContext. Without it, each exception causes others, and a call spins for minutes.
+        GC.KeepAlive(AppContext.GetData(nameof(FailureClasses)));
+
+        // If memory ends while .NET stores the exception of a failed connect in its task, nobody can read that
+        // exception. The task's finalizer then reports it to TaskScheduler, and without that class .NET can crash.
+        GC.KeepAlive(TaskScheduler.Default);
+
+        // For the task and the message of a failed connect. Without them, later failures look like a lack of memory.
+        GC.KeepAlive(Task.CompletedTask);
+        GC.KeepAlive(ArrayPool<char>.Shared);
+    }
+}
