@@ -2,8 +2,8 @@ using System.Buffers;
 
 namespace Quorum.Managed.Native;
 
-// The classes of .NET that only a failing call uses. .NET initializes a class at its first use, and never tries again
-// if it lacks the memory. A call may fail for just that reason, so they are initialized before the first connect.
+// Classes of .NET whose first use may be in a failing call. .NET initializes a class at its first use. If memory is
+// short at that moment, the class stays unusable. So these are initialized before the first connect.
 internal static class FailureClasses
 {
     public static void Initialize()

@@ -566,7 +566,8 @@ static void connect_with_little_memory(void)
     ask(shared);
 }
 
-// The handles stay open, so .NET's heap is full at the library's first exception. COUNT handles come before the limit.
+// The handles stay open, so .NET's heap is full at the library's first exception. COUNT of them are opened before
+// memory is limited. When memory is free again, calls succeed or fail as if nothing had happened.
 static void first_failure_without_memory(void)
 {
     quorum_handle_t handle;
@@ -578,9 +579,8 @@ static void first_failure_without_memory(void)
     for (int i = 0; i < 20; i++) connect_and_ask();
     CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) == 0);
     ask(shared);
-    CHECK(try_open_first_model(&handle) == CS_OK);
-    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES_ONLY) == CS_OK);
-    CHECK(quorum_trackstart(handle, CS_TRACK_CHANGES_ONLY) == CS_ERR_EXIST);
+    use_new_handle(NULL);
+    CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, 0 }) == 0 && try_open_first_model(&handle) == CS_ERR_LIBRARY);
 }
 
 // A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits

@@ -41,7 +41,7 @@ public sealed class LibquorumGuestTests : CorosyncFixture
         ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "connect_with_little_memory", $"{kilobytes}");
 
     [Test]
-    public Task First_call_that_fails_returns_even_without_memory([Range(2, 30, 2)] int openHandles) =>
+    public Task Library_recovers_if_its_first_failure_is_a_full_heap([Range(2, 30, 2)] int openHandles) =>
         ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "first_failure_without_memory", $"{openHandles}");
 
     [Test]
