@@ -13,6 +13,7 @@ public sealed class StoppingDaemonTests : CorosyncFixture
     private const int Rounds = 5;
 
     [Test]
+    [NotWith(Surroundings.Bullseye, "Its corosync can hang when it stops while clients connect, also with libquorum.")]
     public async Task Connecting_meanwhile_fails_as_with_a_daemon_that_has_gone([Values] ClusterIpc ipc)
     {
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Ipc = ipc });
