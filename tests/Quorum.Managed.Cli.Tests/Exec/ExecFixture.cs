@@ -68,6 +68,15 @@ public abstract class ExecFixture
         return int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
+    // For a script that has a trap, and reads after its start. If the signal came just before the read begins, the
+    // shell would run the trap only when the read ends.
+    private protected static async Task<int> ReadingAsync(NodeProcess exec)
+    {
+        int shell = await StartedAsync(exec);
+        await Wait.UntilAsync(() => StateOf(shell) == 'S', "a shell that waits for its input");
+        return shell;
+    }
+
     private protected static async Task<string> ReadAsync(NodeProcess exec, string expected) =>
         await exec.ReadUntilAsync(line => string.Equals(line, expected, StringComparison.Ordinal), Wait.Bound);
 

@@ -6,7 +6,8 @@ namespace Quorum.Managed.Cli.Tests;
 [Category(Lane.Dotnet)]
 public sealed class ExecSignalTests : ExecFixture
 {
-    // Counts a signal, and prints the count when another process asks for it by SIGALRM.
+    // Counts a signal, and prints the count when another process asks for it by SIGALRM. It is for sh, because
+    // bash can miss a signal that comes just as its wait begins.
     private const string Counter =
         "n=0; trap 'n=$((n+1)); echo got $n' $0; trap 'echo count $n' ALRM; echo start $$; " +
         "while :; do sleep 1000 & wait $!; done";
@@ -19,7 +20,7 @@ public sealed class ExecSignalTests : ExecFixture
     [TestCase("RTMIN+6", 40)]
     public async Task Signal_reaches_the_command_once(string name, int number)
     {
-        await using NodeProcess exec = Start(Words([], "bash", "-c", Counter, name));
+        await using NodeProcess exec = Start(Words([], "sh", "-c", Counter, name));
         int command = await StartedAsync(exec);
         exec.Signal(number);
         await ReadAsync(exec, "got 1");

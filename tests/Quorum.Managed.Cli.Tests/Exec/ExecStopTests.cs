@@ -97,8 +97,8 @@ public sealed class ExecStopTests : ExecFixture
     public async Task First_process_alone_gets_sigterm_and_lets_the_others_finish(bool loss, params string[] options)
     {
         await MakePipeAsync("end");
-        await using NodeProcess exec = Start(Words(["--grace", "1h", .. options], "bash", "-c", Master));
-        await StartedAsync(exec);
+        await using NodeProcess exec = Start(Words(["--grace", "1h", .. options], "sh", "-c", Master));
+        await ReadingAsync(exec);
         Stop(exec, loss);
         await ReadAsync(exec, "master");
         await File.WriteAllTextAsync(Path.Combine(Folder, "end"), "end\n");
@@ -113,8 +113,8 @@ public sealed class ExecStopTests : ExecFixture
     public async Task Every_process_gets_sigterm_at_once(bool loss, params string[] options)
     {
         await MakePipeAsync("end");
-        await using NodeProcess exec = Start(Words(["--grace", "1h", .. options], "bash", "-c", Master));
-        await StartedAsync(exec);
+        await using NodeProcess exec = Start(Words(["--grace", "1h", .. options], "sh", "-c", Master));
+        await ReadingAsync(exec);
         Stop(exec, loss);
         await ReadAsync(exec, "worker");
         Assert.That((await EndAsync(exec)).ExitCode, Is.EqualTo(loss ? 1 : 0));
@@ -169,8 +169,8 @@ public sealed class ExecStopTests : ExecFixture
     public async Task Second_sigterm_and_a_loss_reach_the_other_processes([Values] bool loss)
     {
         await MakePipeAsync("end");
-        await using NodeProcess exec = Start(Words(["--grace", "1h"], "bash", "-c", Master));
-        await StartedAsync(exec);
+        await using NodeProcess exec = Start(Words(["--grace", "1h"], "sh", "-c", Master));
+        await ReadingAsync(exec);
         exec.Signal(NodeProcess.Terminate);
         await ReadAsync(exec, "master");
         Stopwatch sinceEffect = Stopwatch.StartNew();

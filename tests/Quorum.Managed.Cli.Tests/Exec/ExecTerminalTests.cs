@@ -107,8 +107,8 @@ public sealed class ExecTerminalTests : ExecFixture
     public async Task Ctrl_c_right_after_fg_is_an_interrupt()
     {
         await using NodeProcess terminal = OnTerminal("bash --norc -i");
-        await terminal.WriteLineAsync("$QUORUM sh -c 'trap \"exit 7\" INT TERM; echo ready; read x; echo got $x'");
-        await ReadAsync(terminal, "ready");
+        await terminal.WriteLineAsync("$QUORUM sh -c 'trap \"exit 7\" INT TERM; echo start $$; read x; echo got $x'");
+        await ReadingAsync(terminal);
         using (Simulator.Inject(SimulatorFault.Hang()))
         {
             await SuspendAsync(terminal);

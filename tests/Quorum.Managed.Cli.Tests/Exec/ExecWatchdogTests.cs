@@ -173,7 +173,7 @@ public sealed class ExecWatchdogTests : ExecFixture
     public async Task Suspended_command_does_not_go_on_when_quorum_was_lost_meanwhile()
     {
         await using NodeProcess exec = Exec("trap 'echo term; exit' TERM; echo start $$; read -r line; echo acted");
-        int command = await StartedAsync(exec);
+        int command = await ReadingAsync(exec);
         exec.Signal(TerminalStop);
         await Wait.UntilAsync(() => StateOf(exec.Pid) == 'T' && StateOf(command) == 'T', "a stopped job");
         await exec.WriteLineAsync("act");
