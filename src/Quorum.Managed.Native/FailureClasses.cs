@@ -8,7 +8,7 @@ internal static class FailureClasses
 {
     public static void Initialize()
     {
-        // Each exception uses AppContext. Without it, each exception causes others, and a call spins for minutes.
+        // Each exception uses AppContext. Without it, each exception causes others, and a call spins.
         GC.KeepAlive(AppContext.GetData(nameof(FailureClasses)));
 
         // If memory ends while .NET stores the exception of a failed connect in its task, nobody can read that
