@@ -231,12 +231,13 @@ public sealed class ExecStopTests : ExecFixture
     public async Task Command_that_has_failed_keeps_its_code_if_a_loss_or_a_stop_meets_what_it_left(
         [Values] bool loss, [Values("all", "mixed")] string mode)
     {
+        // If the test is late, exec has sent its own SIGTERM by then, and a stop sends a second one.
         await using NodeProcess exec = Start(Words(
             ["--restart", "--grace", "1h", "--kill-mode", mode],
             "bash",
             "-c",
             "sh -c \"$0\" & read -r line; exit 3",
-            Obedient));
+            Obedient.Replace("echo term", "trap \"\" TERM; echo term", StringComparison.Ordinal)));
         int left = await StartedAsync(exec);
         int first = ParentOf(left);
         await exec.WriteLineAsync("fail");
