@@ -38,6 +38,9 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
     /// <summary>A pattern for the lines of output that show that the job has stopped.</summary>
     public string? StoppedLine { get; init; }
 
+    /// <summary>After how many updates without a working line the job counts as stopped. Null for never.</summary>
+    public int? SilentUpdates { get; init; }
+
     /// <summary>Asks a node whether the job is at work, for jobs whose output does not show it.</summary>
     public Func<CorosyncNode, Task<bool>> Probe { get; init; } = static _ => Task.FromResult(true);
 
@@ -85,6 +88,8 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
             {
                 WorkingLine = "^step ",
                 StoppedLine = "^(?i:inquorate|unknown)",
+                // A handler prints that line, so a last step can follow it. Steps come once a second.
+                SilentUpdates = 15,
             },
             new("Worker", Need.Lease, [.. Sample("Worker"), "--Lock=" + OwnedFile])
             {

@@ -12,6 +12,7 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
     // Null for a recipe that only asks the program of another one.
     private NodeProcess? _process = recipe.Command.Length > 0 ? node.Start(recipe.Command) : null;
     private bool _saysWorking = recipe.WorkingLine is null;
+    private int _silentUpdates;
     private int? _command;
 
     public Recipe Recipe => recipe;
@@ -28,6 +29,7 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
     /// <summary>Reads the job's output and asks its probe.</summary>
     public async Task UpdateAsync()
     {
+        _silentUpdates++;
         ReadOutput();
         if (_process is { HasExited: true } ended)
         {
@@ -43,6 +45,7 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
         }
 
         bool isWorking = _saysWorking
+            && (recipe.SilentUpdates is null || _silentUpdates < recipe.SilentUpdates)
             && (_command is null || Directory.Exists($"/proc/{_command}"))
             && await recipe.Probe(node);
         Starts += isWorking && Streak == 0 ? 1 : 0;
@@ -70,6 +73,7 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
         while (_process?.TryReadLine() is { } line)
         {
             _lines.Add(line);
+            _silentUpdates = Matches(line, recipe.WorkingLine) ? 0 : _silentUpdates;
             _saysWorking = Matches(line, recipe.WorkingLine) || (_saysWorking && !Matches(line, recipe.StoppedLine));
             if (line.Split(' ') is ["pid", string pid])
             {
