@@ -62,7 +62,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
         (true, { Nodes.Count: 2 }) =>
             "with two nodes --strict runs the command only while both are members: when one is gone, the other cannot "
             + "know whether it is alone. Fencing or a quorum device with a plain exec keeps it running.",
-        (false, { IsTwoNode: true, Nodes.Count: 2, TieBreakerKind: TieBreakerKind.None }) =>
+        (false, { IsTwoNode: true, Nodes.Count: 2 }) =>
             "this cluster has two_node: 1. After a cut both nodes stay quorate and both run the command, unless fencing "
             + "ends one of them.",
         (false, { } votes) when UnsafeSetting.FirstOf(votes) is { } setting =>

@@ -1,4 +1,5 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
@@ -35,6 +36,17 @@ public sealed class ExecRestartTests : ExecFixture
         Simulator.SetKey("quorum.two_node", CmapValue.Of((byte)1));
         Simulator.Cluster.Kill(3);
         await SaysAsync(exec, "'two_node: 1' and 3 nodes: the line is left over. After a cut, one or two nodes");
+    }
+
+    // After a reload that adds auto_tie_breaker, corosync keeps two_node until it is restarted.
+    [Test]
+    public async Task Warning_about_two_node_also_comes_if_the_file_has_a_tie_breaker([Values(2, 3)] int nodes)
+    {
+        await using QuorumSimulator cluster = QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(nodes) });
+        cluster.SetKey("quorum.two_node", CmapValue.Of((byte)1));
+        cluster.SetKey("quorum.auto_tie_breaker", CmapValue.Of((byte)1));
+        await using NodeProcess exec = Start(Program, "exec", "--endpoint", cluster.Endpoint, "--", "sh", "-c", Script);
+        await SaysAsync(exec, "two_node: 1");
     }
 
     [Test]

@@ -36,12 +36,11 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
         return [.. found.OfType<UnsafeSetting>()];
     }
 
-    // What a monitor's reading shows. It has no flags of votequorum, where auto_tie_breaker turns off two_node.
+    // What a monitor's reading shows. It has no flags of votequorum, so two_node counts even beside auto_tie_breaker,
+    // which turns it off only at the next start of corosync.
     public static UnsafeSetting? FirstOf(ConfiguredVotes configured)
     {
-        VoteQuorumFlags flags = configured is { IsTwoNode: true, TieBreakerKind: TieBreakerKind.None }
-            ? VoteQuorumFlags.TwoNode
-            : VoteQuorumFlags.None;
+        VoteQuorumFlags flags = configured.IsTwoNode ? VoteQuorumFlags.TwoNode : VoteQuorumFlags.None;
         return TwoNode(flags, configured.Nodes.Count)
             ?? TooManyVotes(configured.MostVotes)
             ?? ExpectedVotes(flags, configured);
