@@ -24,6 +24,8 @@ public abstract class ExecFixture
     // The processes that were there before the test. To read their environment at each look would take long.
     private readonly HashSet<string> _older = [.. Directory.GetDirectories("/proc")];
 
+    private readonly List<int> _guards = [];
+
     // A limit of processes counts all those of a user, so two runs on one machine take different users.
     private protected static uint OwnUser { get; } = 62000 + ((uint)Environment.ProcessId % 2000);
 
@@ -55,10 +57,12 @@ public abstract class ExecFixture
     [TearDown]
     public async Task EndEverything()
     {
-        foreach (int process in Living())
-        {
-            Kill(process, NodeProcess.Kill);
-        }
+        List<int> living = Living();
+        living.ForEach(static process => Kill(process, NodeProcess.Kill));
+        await Task.WhenAll(living.Select(GoneAsync));
+
+        // A guard that is killed with its exec leaves its control group, and the next guard with that pid gets none.
+        living.Concat(_guards).ToList().ForEach(CommandGroup.RemoveFor);
 
         await Simulator.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
@@ -200,7 +204,8 @@ public abstract class ExecFixture
     private protected int GuardOf(NodeProcess exec)
     {
         int[] named = [.. Living().Where(static process => NameOf(process) == "quorum-guard")];
-        return named.Single(process => process != exec.Pid && !named.Contains(ParentOf(process)));
+        _guards.Add(named.Single(process => process != exec.Pid && !named.Contains(ParentOf(process))));
+        return _guards[^1];
     }
 
     // The process that waits to become the command. Once it exists, the guard has finished its own start.
