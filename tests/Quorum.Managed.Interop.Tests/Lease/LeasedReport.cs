@@ -25,8 +25,8 @@ internal sealed record LeasedReport(TimeSpan Overlap, TimeSpan? Gap, TimeSpan Pa
         YesSpan[] others = [.. lease.YesOf(other).Where(span => span.To >= since)];
         return lease.YesOf(one)
             .Where(span => span.To >= since)
-            .SelectMany(span => others.Where(two => !Has(span, other) || !Has(two, one)).Select(span.Overlap))
-            .Aggregate(TimeSpan.Zero, static (sum, common) => sum + (common ?? TimeSpan.Zero));
+            .SelectMany(span => others.Select(two => span.Conflict(one, two, other)))
+            .Aggregate(TimeSpan.Zero, static (sum, common) => sum + common);
     }
 
     // From the last yes of an excluded node to the first list without it of a ring that is quorate.
@@ -41,7 +41,7 @@ internal sealed record LeasedReport(TimeSpan Overlap, TimeSpan? Gap, TimeSpan Pa
         LeaseNews? exclusion = told.FirstOrDefault(news =>
             !excluded.Contains(news.Node) && news.Excludes(node)
             && news.Notification is NodeListChanged list && quorate.Contains(list.RingId));
-        YesSpan last = lease.YesOf(node).LastOrDefault(span => Has(span, node) && span.From < exclusion?.Time);
+        YesSpan last = lease.YesOf(node).LastOrDefault(span => span.Has(node) && span.From < exclusion?.Time);
         return exclusion is null || last.To < since ? null : Stopwatch.GetElapsedTime(last.To, exclusion.Time);
     }
 
@@ -53,6 +53,4 @@ internal sealed record LeasedReport(TimeSpan Overlap, TimeSpan? Gap, TimeSpan Pa
             .DefaultIfEmpty()
             .Max();
     }
-
-    private static bool Has(YesSpan span, int node) => span.Members.Any(member => member.Value == (uint)node);
 }

@@ -75,7 +75,7 @@ internal sealed class YesSampler : IDisposable
         QuorumSnapshot snapshot = _monitors[index].Current;
         if (snapshot.IsQuorate && _yes[index] && spans[^1].Ring == snapshot.RingId)
         {
-            spans[^1] = spans[^1] with { To = now };
+            spans[^1] = spans[^1] with { To = now, SteadyTo = snapshot.IsChanging ? spans[^1].SteadyTo : now };
         }
         else if (snapshot.IsQuorate)
         {

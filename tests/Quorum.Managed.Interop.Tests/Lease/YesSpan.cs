@@ -7,6 +7,19 @@ namespace Quorum.Managed.Interop.Tests;
 /// <remarks>Times are of <see cref="Stopwatch.GetTimestamp"/>, the one clock of the experiments.</remarks>
 internal readonly record struct YesSpan(long From, long To, RingId? Ring, NodeList Members)
 {
+    /// <summary>The last time at which the monitor did not say IsChanging.</summary>
+    public long SteadyTo { get; init; } = To;
+
+    /// <summary>How long this yes of a node, and that of another node, broke the promise of docs/lease.md.</summary>
+    /// <remarks>A node that has joined the other's ring may show its old members while it says IsChanging.</remarks>
+    public TimeSpan Conflict(int node, YesSpan other, int otherNode) =>
+        Ring!.Value.Sequence > other.Ring!.Value.Sequence ? other.Conflict(otherNode, this, node)
+        : !other.Has(node) ? Overlap(other) ?? TimeSpan.Zero
+        : !Has(otherNode) ? other.Within(From, SteadyTo) ?? TimeSpan.Zero
+        : TimeSpan.Zero;
+
+    public bool Has(int node) => Members.Any(member => member.Value == (uint)node);
+
     /// <summary>The length of the part between two times; null when no part of the span lies between them.</summary>
     public TimeSpan? Within(long from, long to) => Common(from, to) is { } common ? common.Length : null;
 
