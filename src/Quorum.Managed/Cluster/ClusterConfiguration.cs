@@ -74,7 +74,7 @@ internal sealed record ClusterConfiguration(
         SortedDictionary<int, ConfiguredNode> byPosition = [];
         CmapValue? local = null;
         bool hasPosition = false;
-        int keys = 0;
+        int listed = 0;
         await foreach ((string key, CmapValue value) in
             connection.ListOnlyAsync(NodeListPrefix, CountAndFilter, cancellationToken).ConfigureAwait(false))
         {
@@ -95,11 +95,11 @@ internal sealed record ClusterConfiguration(
             nodes[node.Id!.Value] = node;
         }
 
-        ConfiguredVotes? votes = await ConfiguredVotes.ReadAsync(connection, nodes, cancellationToken)
-            .ConfigureAwait(false);
+        ConfigurationKeys keys = new(connection, cancellationToken);
+        ConfiguredVotes? votes = await ConfiguredVotes.ReadAsync(keys, nodes).ConfigureAwait(false);
         return new ClusterConfiguration(
-            onlyVotes ? null : await TextAsync("totem.cluster_name").ConfigureAwait(false),
-            onlyVotes ? null : await TextAsync("totem.transport").ConfigureAwait(false),
+            onlyVotes ? null : await keys.TextAsync("totem.cluster_name").ConfigureAwait(false),
+            onlyVotes ? null : await keys.TextAsync("totem.transport").ConfigureAwait(false),
             local is { } found && found.TryGetUInt64(out ulong own) && own <= int.MaxValue
                 ? byPosition.GetValueOrDefault((int)own)?.Id
                 : null,
@@ -110,12 +110,10 @@ internal sealed record ClusterConfiguration(
             MayHaveDevice = votes is { HasDevice: true },
         };
 
-        ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
-
         bool CountAndFilter(string key)
         {
             hasPosition |= key is OwnPosition;
-            return ++keys > MostKeys
+            return ++listed > MostKeys
                 ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
                 : !onlyVotes || key.AsSpan(key.LastIndexOf('.') + 1) is "nodeid" or "quorum_votes";
         }
@@ -126,21 +124,20 @@ internal sealed record ClusterConfiguration(
     {
         ClusterConfiguration configuration =
             await ReadNodesAsync(connection, onlyVotes: false, cancellationToken).ConfigureAwait(false);
+        ConfigurationKeys keys = new(connection, cancellationToken);
         return configuration with
         {
-            Settings = await VoteSettings.ReadAsync(connection, cancellationToken).ConfigureAwait(false),
+            Settings = await VoteSettings.ReadAsync(keys).ConfigureAwait(false),
             // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth.
-            Encryption = await TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
+            Encryption = await keys.TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
                 ? cipher is "none" ? EncryptionSetting.Off : EncryptionSetting.On
-                : await TextAsync("totem.secauth").ConfigureAwait(false) switch
+                : await keys.TextAsync("totem.secauth").ConfigureAwait(false) switch
                 {
                     null => EncryptionSetting.Default,
                     "on" => EncryptionSetting.On,
                     _ => EncryptionSetting.Off,
                 },
         };
-
-        ValueTask<string?> TextAsync(string key) => ConfiguredVotes.ReadTextAsync(connection, key, cancellationToken);
     }
 
     // The N and the field of nodelist.node.N.FIELD. N is a position in the list, not a node id.
@@ -176,7 +173,7 @@ internal sealed record ConfiguredNode(
     {
         "nodeid" when value.TryGetUInt64(out ulong id) && id <= uint.MaxValue =>
             this with { Id = new NodeId((uint)id) },
-        "quorum_votes" => this with { Votes = ConfiguredVotes.NumberOf(value) ?? 1 },
+        "quorum_votes" => this with { Votes = ConfigurationKeys.NumberOf(value) ?? 1 },
         "name" when value.TryGetText(out string? name) => this with { Name = name },
         _ when IsAddress(field) && value.TryGetText(out string? address) =>
             this with { Addresses = [.. Addresses ?? [], address] },

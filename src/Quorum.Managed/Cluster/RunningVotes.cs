@@ -6,19 +6,14 @@ namespace Quorum.Managed;
 // What votequorum shows in cmap of the configuration that it runs with. A refused reload leaves these keys alone, so
 // they show whether it has deleted others: protocol-docs/cmap.md, "A refused reload". Expected: the sum of the
 // configured votes, unless expected_votes or an operator has replaced it.
+// After a refused reload, this decides whether a lease may rest on the ConfiguredVotes that are left.
 internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerKind TieBreaker, bool HasDevice)
 {
-    public static async ValueTask<RunningVotes> ReadAsync(CmapConnection cmap, CancellationToken cancellationToken)
-    {
-        return new RunningVotes(
-            await NumberAsync("ev_barrier").ConfigureAwait(false),
-            await NumberAsync("two_node").ConfigureAwait(false) == 1,
-            (TieBreakerKind)Math.Min(await NumberAsync("atb_type").ConfigureAwait(false) ?? 0, int.MaxValue),
-            await NumberAsync("qdevice_can_operate").ConfigureAwait(false) is not null);
-
-        ValueTask<ulong?> NumberAsync(string key) =>
-            ConfiguredVotes.ReadNumberAsync(cmap, "runtime.votequorum." + key, cancellationToken);
-    }
+    public static async ValueTask<RunningVotes> ReadAsync(ConfigurationKeys keys) => new(
+        await keys.NumberAsync("runtime.votequorum.ev_barrier").ConfigureAwait(false),
+        await keys.IsOnAsync("runtime.votequorum.two_node").ConfigureAwait(false),
+        await keys.RunningTieBreakerAsync().ConfigureAwait(false),
+        await keys.NumberAsync("runtime.votequorum.qdevice_can_operate").ConfigureAwait(false) is not null);
 
     // Whether these votes have everything that votequorum uses. It turns off some options that contradict each other,
     // so they may have more. Without votequorum there is nothing to compare.
@@ -31,15 +26,6 @@ internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerK
     // Whether the running cluster has grown beyond these votes.
     public bool Exceed(ConfiguredVotes votes) =>
         Expected > Math.Max(votes.CountedSum, (votes.Expected + votes.DeviceVotes) ?? 0);
-}
-
-// The numbers are those of runtime.votequorum.atb_type.
-internal enum TieBreakerKind
-{
-    None = 0,
-    Lowest = 1,
-    Highest = 2,
-    List = 3,
 }
 
 // The nodes that the running daemon knows. The expected votes alone do not show that one is missing from the node list,

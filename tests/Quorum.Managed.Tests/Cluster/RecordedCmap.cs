@@ -43,6 +43,8 @@ internal sealed class RecordedCmap : IDisposable
     // corosync reloads in one step, between two requests.
     public void ShowAfter(int requests, string recording) => _reload = (requests, recording);
 
+    public void Set(string key, CmapValue value) => _keys[key] = value;
+
     public void Hide(string key) => Assert.That(_keys.Remove(key), key);
 
     // The client must have closed its connection.

@@ -52,9 +52,9 @@ internal static class OtherSide
         return count.Settings switch
         {
             { IsTieBreakerKnown: false } => true,
-            _ when count.Settings.TieBreakerList() is { } list =>
+            { TieBreaker: { Kind: TieBreakerKind.List, Ids: var list } } =>
                 list.Intersect(others).Any() && (voters.Length > 1 || !count.Has(VoteQuorumFlags.WaitForAll)),
-            { TieBreaker: "highest" } => voters.Any(id => id.Value < others.Max().Value),
+            { TieBreaker.Kind: TieBreakerKind.Highest } => voters.Any(id => id.Value < others.Max().Value),
             _ => voters.Any(id => id.Value > others.Min().Value),
         };
     }

@@ -59,7 +59,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
     private static UnsafeSetting? TooManyVotes(ulong votes) => votes <= ConfiguredVotes.MostExpected ? null : new(
         $"a total of more than {ConfiguredVotes.MostExpected} votes",
         ConfiguredVotes.TooMany(votes) + ".",
-        LeastVotes: (long)(((votes / 2) + 1) & byte.MaxValue));
+        LeastVotes: ConfiguredVotes.NeededOf(votes));
 
     // A running daemon expects at least the votes that it has seen, so the number does no harm until it is read again.
     // corosync ignores a 0. With two_node, each node of a pair is quorate alone anyway.
@@ -113,7 +113,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
     private static UnsafeSetting? TieBreakerList(
         VoteQuorumFlags flags, ConfiguredVotes configured, VoteSettings? settings) =>
         !flags.HasFlag(VoteQuorumFlags.AutoTieBreaker) || flags.HasFlag(VoteQuorumFlags.WaitForAll)
-        || !(settings?.TieBreakerList()?.Intersect(configured.Nodes.Keys).Count() > 1)
+        || !(settings?.TieBreaker.Ids.Intersect(configured.Nodes.Keys).Count() > 1)
             ? null
             : new(
                 "auto_tie_breaker_node",

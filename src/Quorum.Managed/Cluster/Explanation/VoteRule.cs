@@ -170,7 +170,7 @@ internal sealed class VoteRule(VoteCount count)
     private long NeededOf(int members, long expected) =>
         count.IsTwoNode && members <= 2 ? 1
         : expected == count.Reported.Expected && !(count.IsTwoNode && count.Members.Count <= 2) ? count.Needed
-        : ((expected / 2) + 1) & byte.MaxValue;
+        : ConfiguredVotes.NeededOf((ulong)expected);
 
     private bool IsTie(long votes, long expected) =>
         count.Has(VoteQuorumFlags.AutoTieBreaker) && votes * 2 == expected;
@@ -178,13 +178,7 @@ internal sealed class VoteRule(VoteCount count)
     // Whether the tie breaker's node is among those that are left of the ring before.
     private bool Breaks(IReadOnlyCollection<ClusterNode> before, ClusterNode[] left)
     {
-        NodeId? breaker = count.Settings switch
-        {
-            { TieBreaker: "highest" } => before.Max(static node => node.Id),
-            _ when count.Settings.TieBreakerList() is { } list =>
-                list.Cast<NodeId?>().FirstOrDefault(id => before.Any(node => node.Id == id)),
-            _ => before.Min(static node => node.Id),
-        };
+        NodeId? breaker = count.Settings.TieBreaker.Among(before.Select(static node => node.Id));
         return Array.Exists(left, node => node.Id == breaker);
     }
 
@@ -193,8 +187,8 @@ internal sealed class VoteRule(VoteCount count)
     private bool BreaksAfterLoss(IReadOnlyCollection<ClusterNode> side) => count.Settings switch
     {
         { IsTieBreakerKnown: false } => false,
-        { TieBreaker: "highest" } => side.Any(node => node.Id == count.Settings.HighestQuorate),
-        _ when count.Settings.TieBreakerList() is { } list => side.Any(node => list.Contains(node.Id)),
+        { TieBreaker.Kind: TieBreakerKind.Highest } => side.Any(node => node.Id == count.Settings.HighestQuorate),
+        { TieBreaker: { Kind: TieBreakerKind.List, Ids: var list } } => side.Any(node => list.Contains(node.Id)),
         _ => side.Any(node => node.Id == count.Settings.LowestQuorate),
     };
 

@@ -221,8 +221,8 @@ public sealed partial class QuorumExplanationTests
 
     private static ClusterView WithBreaker(ClusterView view, string breaker)
     {
-        VoteSettings settings = view.VoteSettings! with { TieBreaker = breaker };
-        NodeId first = settings.TieBreakerList()?[0] ?? view.Nodes[breaker is "highest" ? ^1 : 0].Id;
+        VoteSettings settings = view.VoteSettings! with { TieBreaker = TieBreakerChoice.Parse(breaker) };
+        NodeId? first = settings.TieBreaker.Among(view.Nodes.Select(static node => node.Id));
         ConfiguredVotes configured = view.ConfiguredVotes! with { TieBreaker = first };
         return view with { VoteSettings = settings, ConfiguredVotes = configured };
     }

@@ -1,0 +1,50 @@
+using System.Globalization;
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// Reads single settings from cmap, and takes them as corosync does: protocol-docs/daemon-behaviour.md, "How settings
+// are read". A key that several types need has its only reader here, so that a lease and an explanation cannot take it
+// differently.
+internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToken cancellationToken)
+{
+    // corosync stores some of the configuration's numbers as text.
+    public static ulong? NumberOf(CmapValue value) =>
+        value.TryGetUInt64(out ulong number)
+            || (value.TryGetText(out string? text)
+                && ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number))
+            ? number
+            : null;
+
+    public async ValueTask<ulong?> NumberAsync(string key) =>
+        await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value ? NumberOf(value) : null;
+
+    public async ValueTask<string?> TextAsync(string key) =>
+        await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is not { } value ? null
+        : value.TryGetText(out string? text) ? text
+        : NumberOf(value)?.ToString(CultureInfo.InvariantCulture);
+
+    public async ValueTask<bool> IsOnAsync(string key) => await NumberAsync(key).ConfigureAwait(false) > 0;
+
+    public ValueTask<bool> IsTwoNodeAsync() => IsOnAsync("quorum.two_node");
+
+    // Null without a quorum device.
+    public async ValueTask<string?> DeviceModelAsync() =>
+        await TextAsync("quorum.device.model").ConfigureAwait(false) is { Length: > 0 } model ? model : null;
+
+    public async ValueTask<TieBreakerChoice> TieBreakerAsync() =>
+        TieBreakerChoice.Parse(await TextAsync("quorum.auto_tie_breaker_node").ConfigureAwait(false));
+
+    // What votequorum uses. A reload changes corosync.conf's tie breaker in cmap, but not this.
+    public async ValueTask<TieBreakerKind> RunningTieBreakerAsync() => (TieBreakerKind)int.CreateSaturating(
+        await NumberAsync("runtime.votequorum.atb_type").ConfigureAwait(false) ?? 0);
+
+    // The votes that expected_votes_tracking keeps on disk, or 0.
+    public async ValueTask<uint> TrackedVotesAsync() => uint.CreateSaturating(
+        await NumberAsync("runtime.votequorum.ev_tracking_barrier").ConfigureAwait(false) ?? 0);
+
+    // One of the totem timeouts that the daemon uses, such as "token". Null if the daemon does not report it.
+    public async ValueTask<TimeSpan?> TimeoutAsync(string name) =>
+        await cmap.GetUInt64Async("runtime.config.totem." + name, cancellationToken).ConfigureAwait(false)
+            is { } ms and > 0 and <= int.MaxValue ? TimeSpan.FromMilliseconds(ms) : null;
+}
