@@ -80,8 +80,7 @@ public enum QuorumUnknownReason
 
     /// <summary>
     /// <see cref="QuorumAssurance.Leased"/> is set, and the members do not have the majority of the votes that
-    /// corosync.conf gives: another side of the cluster can be quorate too. <see cref="QuorumSnapshot.Error"/> says
-    /// what decides then.
+    /// corosync.conf gives, so there is no lease. <see cref="QuorumSnapshot.Error"/> says what decides then.
     /// </summary>
     NotExclusive = 11,
 }
@@ -139,7 +138,7 @@ internal static class QuorumStateNames
         QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, but it cannot give a lease",
         QuorumUnknownReason.AwaitingDevice => "nodes have left, and the quorum device has yet to vote",
         QuorumUnknownReason.NotExclusive =>
-            "corosync says quorate, and another side of the cluster can be quorate too",
+            "the members lack the majority of the votes in corosync.conf, so there is no lease",
     };
 #pragma warning restore CS8524
 

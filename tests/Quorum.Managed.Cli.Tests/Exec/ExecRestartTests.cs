@@ -56,7 +56,7 @@ public sealed class ExecRestartTests : ExecFixture
         await using NodeProcess exec = Exec(Obedient, "--restart");
         await StartedAsync(exec);
         Simulator.Cluster.Partition([1], [2, 3]);
-        await SaysAsync(exec, "another side of the cluster can be quorate too");
+        await SaysAsync(exec, "another side may run the command too");
     }
 
     [Test]

@@ -54,6 +54,11 @@ public sealed partial class ExplanationClusterTests
         Story(
             "1 1", Listed, "problem all: several nodes", "cut 1 | 2 = 2", "restart 1 = 1 2", "heal = 1 2",
             "edit all: s/_node: 2 1/_node: 2/", "restart 1 2 = 1 2", Safe, "cut 1 | 2 = 2", "restart 1 = 2"),
+        Story("1 1", Join(Breaker, "auto_tie_breaker_node: 2, 1"), Safe, "cut 1 | 2 = 2", "restart 1 = 2"),
+        Story("1 1", Join(Breaker, "auto_tie_breaker_node: 2\t1"), "problem all: several nodes", "cut 1 | 2 = 2"),
+        Story(
+            "1 1", Join(Breaker, "auto_tie_breaker_node: 9 2 1"), "problem all: _node: 2'", "edit all: s/9 2 1/2/",
+            "restart 1 2 = 1 2", Safe, "cut 1 | 2 = 2"),
         Story("1 1", Join(Listed, Wait), Safe, "cut 1 | 2 = 2", "restart 1 = 2"),
         Story("1 1", Breaker, Add("all", "auto_tie_breaker_node: highest"), "reload 1 = 1 2", "cut 1 | 2 = 1"),
 
@@ -76,6 +81,16 @@ public sealed partial class ExplanationClusterTests
         Story(
             "1 1 1 1 1", Join("algorithm: ffsplit", "expected_votes: 3"), "problem all: expected_votes",
             "cut 1 2 | 3 4 5 = 3 4 5", "reload 1 = 1 2 3 4 5"),
+        Story(
+            "1 1 1", "algorithm: lms", Safe, "edit all: /model:/a votes: 2", "reload 1 = 1 2 3",
+            "problem all: 'expected_votes: 5'", "strand 2 3", "cut 1 | 2 3 = 1", "reload 2 = 1 2 3"),
+        Story(
+            "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 2", Add("all", "expected_votes: 5"),
+            "reload 1 = 1 2 3", "strand 2 3", "cut 1 | 2 3 = 1", "reload 2 = 1", Safe),
+        Story(
+            "3 1 1", "algorithm: ffsplit", "problem all: 'expected_votes: 6'", "cut 1 | 2 3 = none",
+            "reload 1 2 = 1 2 3", "heal = 1 2 3", Add("all", "expected_votes: 6"), "reload 1 = 1 2 3",
+            "cut 1 | 2 3 = none", "reload 1 2 = none", Safe),
 
         // One node's file differs
         Story("1 1 1", "", Add("1", TwoNode), "restart 1 = 1 2 3", "problem 1: two_node", "cut 1 | 2 3 = 1 2? 3?"),

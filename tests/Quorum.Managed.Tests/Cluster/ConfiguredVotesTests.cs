@@ -74,6 +74,13 @@ public sealed class ConfiguredVotesTests
         Assert.That(Of("1 2 3 4").Explain(Nodes("1 2")), Does.Contain("2 of the 4 votes").And.Not.Contain("fencing"));
     }
 
+    // The device may have ruled out another side, which only "quorum status" can see.
+    [Test]
+    public void Missing_majority_beside_a_device_is_not_called_a_split_brain([Values("1 2", "1 2 3")] string nodes) =>
+        Assert.That(
+            QuorumStateNames.Explain(QuorumUnknownReason.NotExclusive) + Of(nodes, device: 1).Explain(Nodes("1")),
+            Does.Contain("no majority").And.Not.Contain("quorate too").And.Not.Contain("or a quorum device"));
+
     [Test]
     public void Members_whose_ids_are_not_in_the_list_are_told_that_corosync_needs_a_restart() => Assert.That(
         Of("1 2 3").Explain(Nodes("7 8 9")),

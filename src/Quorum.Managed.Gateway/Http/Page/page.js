@@ -143,8 +143,7 @@ function showState(state) {
   set("members", state.members.length === 0 ? "–" : state.members.join(" "));
   set("ring", state.ringId || "–");
   set("age", state.ageSeconds === null ? "–" : state.ageSeconds.toFixed(1) + " s ago");
-  set("exclusive", state.exclusive === null ? "–" : state.exclusive
-    ? "yes" : "no: another side can be quorate too");
+  set("exclusive", state.exclusive === null ? "–" : state.exclusive ? "yes" : "no");
 }
 
 function showStatus(status) {

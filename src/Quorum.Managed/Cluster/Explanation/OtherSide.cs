@@ -9,7 +9,7 @@ namespace Quorum.Managed;
 internal static class OtherSide
 {
     // The reason, as the end of a sentence. Null if no other side can be quorate.
-    public static string? WhyQuorate(VoteCount count)
+    public static string? WhyQuorate(VoteCount count, VoteRule rule)
     {
         if (!count.IsQuorate)
         {
@@ -17,9 +17,11 @@ internal static class OtherSide
         }
 
         long absent = count.Absent.Sum(count.MostVotesOf);
+        bool mayHaveDevice = !count.DeviceCasts && rule.DeviceVotesFor(count.Absent) != false;
+        long most = absent + (mayHaveDevice ? count.VotesOfDevice : 0);
         return count switch
         {
-            _ when count.UnsafeSettings.FirstOrDefault(one => count.Absent.Count > 0 && absent >= one.LeastVotes)
+            _ when count.UnsafeSettings.FirstOrDefault(one => count.Absent.Count > 0 && most >= one.LeastVotes)
                 is { } setting => $"{setting.Name} allows that",
 
             // Without a node list the absent nodes are not known.

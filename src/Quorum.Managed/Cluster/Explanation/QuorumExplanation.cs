@@ -30,12 +30,12 @@ public sealed class QuorumExplanation
         _rule = new VoteRule(_count);
         ExplanationText text = new(_count, _rule);
         IReadOnlyList<IReadOnlyList<ClusterNode>> ways = _rule.WaysBack();
-        VotesToSpare = (int)_count.ToSpare;
+        VotesToSpare = int.CreateSaturating(_count.ToSpare);
         Absent = [.. _count.Absent.Select(static node => node.Id)];
         WaysBack = [.. ways.Select(static way => NodeList.Create([.. way.Select(static node => node.Id).Order()]))];
         IsExclusive = _count.IsExclusive;
         Device = text.Device();
-        string? otherSide = OtherSide.WhyQuorate(_count);
+        string? otherSide = OtherSide.WhyQuorate(_count, _rule);
         CanBeSplit = otherSide is not null;
         Summary = _count.IsQuorate ? text.Quorate(otherSide) : text.Inquorate(ways);
         Text = string.Join(' ', [Summary, .. _count.UnsafeSettings.Select(static setting => setting.Text)]);

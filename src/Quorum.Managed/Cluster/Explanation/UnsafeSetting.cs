@@ -27,7 +27,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
             TooManyVotes(Math.Max(view.Votes?.Expected ?? 0, configured?.MostVotes ?? 0)),
             .. configured is null || view.Votes is null ? [] : (UnsafeSetting?[])
             [
-                ExpectedVotes(flags, configured),
+                ExpectedVotes(flags, configured) ?? UnexpectedDevice(configured, view.VoteSettings),
                 LastManStanding(flags, nodes),
                 OddVotes(flags, configured) ?? TieBreakerList(flags, configured, view.VoteSettings),
                 OtherVotes(view.Nodes, configured),
@@ -73,19 +73,52 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
             return null;
         }
 
-        long needed = ((long)Math.Max(given, configured.Tracked) / 2) + 1;
-        HashSet<long> sides = [0];
-        foreach (long votes in configured.Nodes.Values.Select(static votes => (long)votes))
-        {
-            sides.UnionWith([.. sides.Select(side => side + votes)]);
-        }
-
-        return !sides.Any(side => side >= needed && sum - side >= needed) ? null : new(
+        long needed = ConfiguredVotes.NeededOf(Math.Max(given, configured.Tracked));
+        return !Sides(configured).Keys.Any(side => side >= needed && sum - side >= needed) ? null : new(
             $"'expected_votes: {given}'",
             $"corosync.conf has 'expected_votes: {given}', and the nodes have {sum} votes. After a cut, a side that "
             + "restarts or reloads corosync can be quorate beside the others. "
             + $"Delete the line on all nodes, and {Reload}",
             needed);
+    }
+
+    // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones. So it would
+    // not help to delete expected_votes. One vote with ffsplit is harmless if the nodes have one vote each.
+    private static UnsafeSetting? UnexpectedDevice(ConfiguredVotes configured, VoteSettings? settings)
+    {
+        if (configured is not { AreDeviceVotesGiven: true, IsCountable: true } || settings is null)
+        {
+            return null;
+        }
+
+        (long sum, long device) = (configured.VotesOfNodes, (long)configured.DeviceVotes);
+        long expected = Math.Max(configured.Expected is { } given and > 0 ? (long)given : sum, settings.TrackedVotes);
+        long needed = ConfiguredVotes.NeededOf((ulong)expected);
+        int fewestNodes = settings.Algorithm is "lms" ? 1 : (configured.Nodes.Count + 1) / 2;
+        bool canSplit = Sides(configured)
+            .Any(side => side.Value >= fewestNodes && side.Key + device >= needed && sum - side.Key >= needed);
+        return !canSplit ? null : new(
+            "the quorum device's 'votes'",
+            $"The nodes and the quorum device have {sum + device} votes, but after a restart or a reload corosync "
+            + $"expects only {expected}. After a cut, the side with the device and the other side can then both be "
+            + $"quorate. Write 'expected_votes: {sum + device}' in the section quorum on all nodes, and {Reload}",
+            needed);
+    }
+
+    // Each number of votes that a side can have, with the most nodes that such a side can have. The votes must be
+    // countable, which keeps this small.
+    private static Dictionary<long, int> Sides(ConfiguredVotes configured)
+    {
+        Dictionary<long, int> sides = new() { [0] = 0 };
+        foreach (long votes in configured.Nodes.Values.Select(static votes => (long)votes))
+        {
+            foreach ((long side, int nodes) in sides.ToArray())
+            {
+                sides[side + votes] = Math.Max(sides.GetValueOrDefault(side + votes), nodes + 1);
+            }
+        }
+
+        return sides;
     }
 
     // votequorum(5) calls wait_for_all essential here. Three nodes shrink to two, which are still the majority.
@@ -113,13 +146,13 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
     private static UnsafeSetting? TieBreakerList(
         VoteQuorumFlags flags, ConfiguredVotes configured, VoteSettings? settings) =>
         !flags.HasFlag(VoteQuorumFlags.AutoTieBreaker) || flags.HasFlag(VoteQuorumFlags.WaitForAll)
-        || !(settings?.TieBreaker.Ids.Intersect(configured.Nodes.Keys).Count() > 1)
+        || settings?.TieBreaker.Ids.Intersect(configured.Nodes.Keys).ToArray() is not [var first, _, ..]
             ? null
             : new(
                 "auto_tie_breaker_node",
                 "auto_tie_breaker_node in corosync.conf names several nodes. After a cut, each half that has one of "
                 + "them can become quorate. A reload only hides this line. "
-                + $"Leave only the first of them in the file on all nodes, and {Restart}",
+                + $"Write 'auto_tie_breaker_node: {first}' on all nodes, and {Restart}",
                 LeastVotes: null);
 
     private static UnsafeSetting? OtherVotes(IReadOnlyList<ClusterNode> nodes, ConfiguredVotes configured) =>
@@ -130,6 +163,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
                 "quorum_votes",
                 $"{other.Name ?? $"node {other.Id}"} has {other.Votes} {(other.Votes == 1 ? "vote" : "votes")}, and "
                 + $"corosync.conf here gives it {configured.Nodes[other.Id]}. After a cut, nodes that count "
-                + $"differently can each find a majority. Give all nodes the same file, and {Reload}",
+                + $"differently can each find a majority. Give all nodes the same file, and {Reload} "
+                + $"{ConfiguredVotes.CostOfLowering}.",
                 LeastVotes: null);
 }

@@ -60,12 +60,12 @@ internal sealed class VoteRule(VoteCount count)
     // The smallest sets of absent nodes whose return is enough; at most MostWaysBack of them.
     public IReadOnlyList<IReadOnlyList<ClusterNode>> WaysBack()
     {
-        // The node that breaks ties comes first: the others do not need as many votes beside it.
+        // In this order, a set normally has no needless node when it first becomes quorate.
         ClusterNode[] nodes =
         [
             .. count.Absent.Where(count.HasVotes)
-                .OrderByDescending(node => count.Has(VoteQuorumFlags.AutoTieBreaker) && BreaksAfterLoss([node]))
-                .ThenByDescending(count.VotesOf),
+                .OrderByDescending(count.VotesOf)
+                .ThenByDescending(node => count.Has(VoteQuorumFlags.AutoTieBreaker) && BreaksAfterLoss([node])),
         ];
         List<IReadOnlyList<ClusterNode>> found = [];
         if (!count.IsQuorate)
@@ -73,17 +73,18 @@ internal sealed class VoteRule(VoteCount count)
             Search(0, []);
         }
 
-        return [.. found.OrderBy(static way => way.Count)];
+        return
+        [
+            .. found.DistinctBy(static way => NodeList.Create([.. way.Select(static node => node.Id)]))
+                .OrderBy(static way => way.Count),
+        ];
 
+        // Each branch that is entered ends in a quorate set, and each such set counts. That bounds the search.
         void Search(int next, ClusterNode[] chosen)
         {
             if (IsQuorateWith(chosen))
             {
-                if (!chosen.Any(node => IsQuorateWith([.. chosen.Where(other => other != node)])))
-                {
-                    found.Add(chosen);
-                }
-
+                found.Add(WithoutNeedless(chosen));
                 return;
             }
 
@@ -127,6 +128,11 @@ internal sealed class VoteRule(VoteCount count)
             side.Count * 2 >= (count.Configured?.Nodes.Count ?? count.Members.Count + count.Absent.Count),
         _ => null,
     };
+
+    private ClusterNode[] WithoutNeedless(ClusterNode[] way) =>
+        way.Select(node => Array.FindAll(way, other => other.Id != node.Id)).FirstOrDefault(IsQuorateWith) is { } fewer
+            ? WithoutNeedless(fewer)
+            : way;
 
     private bool? CorosyncStaysQuorate(IReadOnlyCollection<ClusterNode> leaving)
     {

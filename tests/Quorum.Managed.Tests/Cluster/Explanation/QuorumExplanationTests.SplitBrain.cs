@@ -103,13 +103,49 @@ public sealed partial class QuorumExplanationTests
         AssertUnsafe(WithExpected(View("1 1", TwoNode), 1), null);
     }
 
-    [TestCase("2 1", Breaker, "Leave only the first")]
+    [TestCase("2 1", Breaker, "Write 'auto_tie_breaker_node: 2'")]
+    [TestCase("9 1 2", Breaker, "Write 'auto_tie_breaker_node: 1'")]
+    [TestCase("2, 1", Breaker, null)]
     [TestCase("2 1", Breaker, "plan an outage")]
     [TestCase("9 1", Breaker, null)]
     [TestCase("2 1", Breaker | WaitForAll, null)]
     public void List_of_tie_breakers_is_unsafe_without_wait_for_all(
         string list, VoteQuorumFlags flags, string? words) =>
         AssertUnsafe(WithBreaker(View("1 1", flags), list), words);
+
+    [TestCase("1 1 1", "lms", 1u, 3UL, "'expected_votes: 4'")]
+    [TestCase("1 1 1", "lms", 1u, null, "'expected_votes: 4'")]
+    [TestCase("1 1 1", "lms", 2u, null, "'expected_votes: 5'")]
+    [TestCase("3 1 1", "ffsplit", 1u, null, "'expected_votes: 6'")]
+    [TestCase("1 1 1", "lms", 1u, 4UL, null)]
+    [TestCase("1 1 1", "lms", 2u, 5UL, null)]
+    [TestCase("1 1", "lms", 1u, null, null)]
+    public void Votes_of_a_device_that_corosync_does_not_expect_are_unsafe_if_they_make_a_second_majority(
+        string votes, string algorithm, uint device, ulong? expected, string? words) =>
+        AssertUnsafe(WithGivenDevice(View(votes, Device, device: device), algorithm, expected), words);
+
+    [Test]
+    public void Device_as_the_usual_tools_configure_it_is_safe([Range(1, 16)] int nodes)
+    {
+        string votes = string.Join(' ', Enumerable.Repeat("1", nodes));
+        ClusterView lms = View(votes, Device, device: (uint)nodes - 1);
+        AssertUnsafe(WithGivenDevice(View(votes, Device, device: 1), "ffsplit"), null);
+        AssertUnsafe(lms with { VoteSettings = new VoteSettings { Algorithm = "lms" } }, null);
+    }
+
+    [TestCase("1 1 | 1", Device, 3u, ExpectedResult = true)]
+    [TestCase("1 | 1 1", Device | VoteQuorumFlags.DeviceCastsVote, 3u, ExpectedResult = true)]
+    [TestCase("1 1 | 1", Device | VoteQuorumFlags.DeviceCastsVote, 4u, ExpectedResult = false)]
+    public bool Absent_nodes_can_have_the_unexpected_vote_of_a_device_unless_this_side_has_it(
+        string votes, VoteQuorumFlags flags, uint expected) =>
+        IsWarned(WithGivenDevice(View(votes, flags, expected: expected, device: 1), "lms"));
+
+    [Test]
+    public void Remedy_that_can_lower_votes_warns_of_an_outage()
+    {
+        AssertUnsafe(WithFileVotes(View("1 3"), 2, 1), "plan an outage");
+        AssertUnsafe(View("200 200 200"), "plan an outage");
+    }
 
     // corosync would turn on two_node in its place.
     [Test]
@@ -212,6 +248,12 @@ public sealed partial class QuorumExplanationTests
 
     private static ClusterView WithExpected(ClusterView view, ulong expected) =>
         view with { ConfiguredVotes = view.ConfiguredVotes! with { Expected = expected } };
+
+    private static ClusterView WithGivenDevice(ClusterView view, string algorithm, ulong? expected = null) => view with
+    {
+        ConfiguredVotes = view.ConfiguredVotes! with { AreDeviceVotesGiven = true, Expected = expected },
+        VoteSettings = new VoteSettings { Algorithm = algorithm },
+    };
 
     private static ClusterView WithFileVotes(ClusterView view, uint node, ulong votes)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
@@ -281,7 +282,7 @@ public sealed partial class QuorumExplanationTests
         Assert.That(all.Without(Nodes("2 3")).StaysQuorate, Is.Null);
         Assert.That(all.Text, Does.EndWith(
             "corosync cannot count 600 votes, and takes 45 for enough: after a cut several sides can be quorate. Give the "
-            + "nodes fewer votes, 509 in all at most."));
+            + "nodes fewer votes, 509 in all at most. Lowering votes can cost quorum for a moment, so plan an outage."));
         Assert.That(View("200 | 200 200").Explain().Text, Does.StartWith("Quorate with 200 of 600 votes"));
         Assert.That(View("255 254").Explain().IsExclusive, Is.True, "509 votes, of which 255 are needed");
         Assert.That(View("255 255").Explain().IsExclusive, Is.False, "510 votes, of which 0 are enough");
@@ -294,6 +295,29 @@ public sealed partial class QuorumExplanationTests
         Assert.That(explanation.WaysBack, Has.Count.EqualTo(32));
         Assert.That(explanation.Text, Does.Contain("and 57 others are absent; any 31 of them"));
     }
+
+    // To try all sets of 64 nodes would take years.
+    [Test]
+    public async Task Ways_back_are_found_if_the_tie_breakers_have_few_votes(
+        [Values(1, 30)] int breakers, [Values(0, 4)] int moreTracked)
+    {
+        int[] absent = [.. Enumerable.Repeat(1, breakers), .. Enumerable.Repeat(3, 63 - breakers)];
+        ClusterView view = WithBreaker(
+            View("3 | " + string.Join(' ', absent), Breaker), string.Join(' ', Enumerable.Range(2, breakers)));
+        uint all = view.Votes!.Expected;
+        view = view with { VoteSettings = view.VoteSettings! with { TrackedVotes = all + moreTracked } };
+
+        QuorumExplanation explanation = await Wait.ForAsync(Task.Run(view.Explain));
+
+        Assert.That(explanation.WaysBack, Is.Not.Empty.And.Unique);
+        Assert.That(
+            explanation.WaysBack.Select(way => 3 + way.Sum(id => absent[id.Value - 2])),
+            Is.All.InRange(all / 2, ((all + moreTracked) / 2) + 3));
+    }
+
+    [Test]
+    public void Votes_to_spare_do_not_wrap() =>
+        Assert.That(View("3000000000").Explain().VotesToSpare, Is.EqualTo(int.MaxValue));
 
     private static ClusterView View(
         string votes, VoteQuorumFlags flags = default, bool? quorate = null, uint? expected = null, uint device = 0)
