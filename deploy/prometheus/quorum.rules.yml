@@ -31,3 +31,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.output }} of the gateway at {{ $labels.instance }} does not work. Its /status says why"
+      # If your targets have a label "cluster", Prometheus calls the gateway's label exported_cluster. If two clusters
+      # of a job have the same name, give their targets different values of "cluster".
+      - alert: QuorumSettingsDiffer
+        expr: >-
+          max by (job, cluster, exported_cluster) (quorum_settings_hash)
+          != min by (job, cluster, exported_cluster) (quorum_settings_hash)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes of {{ or $labels.exported_cluster $labels.cluster }} run with different settings"
+          description: >-
+            Their timeouts, node lists, votes or tie breakers differ, so both sides of a partition can have a lease.
+            quorum_settings_hash shows which nodes differ. Compare their corosync.conf.

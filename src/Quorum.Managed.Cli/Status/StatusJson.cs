@@ -87,6 +87,11 @@ internal static class StatusJson
             json.WriteString("explanation", explanation.Text);
         }
 
+        if (view.SettingsHash is { } hash)
+        {
+            json.WriteNumber("settingsHash", hash);
+        }
+
         report.Without?.Write(json);
         WriteProblems(json, report);
     }

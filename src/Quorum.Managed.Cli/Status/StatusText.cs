@@ -75,6 +75,11 @@ internal static class StatusText
             Line(writer, $"node {node.Id}", nodeName + Names.Of(node.State) + nodeVotes);
         }
 
+        if (view.SettingsHash is { } hash)
+        {
+            Line(writer, "settings", $"hash {hash}");
+        }
+
         foreach (string sentence in Sentences(report))
         {
             writer.WriteLine(PlainText.Printable(sentence));

@@ -160,6 +160,12 @@ internal sealed class GatewayMetrics(
 
         factory.CreateGauge("quorum_cluster_info", "1, with the cluster's name and transport.", "cluster", "transport")
             .WithLabels(view.ClusterName ?? "", view.Transport ?? "").Set(1);
+        if (view.SettingsHash is { } hash)
+        {
+            factory.CreateGauge(
+                "quorum_settings_hash", "Hash of the settings that a lease needs to be equal on all nodes.", "cluster")
+                .WithLabels(view.ClusterName ?? "").Set(hash);
+        }
     }
 
     // "Ring" is the older name for a link number here: it is healthy while each link of that number to a member is up.

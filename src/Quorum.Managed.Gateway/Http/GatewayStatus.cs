@@ -142,6 +142,11 @@ internal sealed class GatewayStatus(
         json.WriteString("clusterName", view.ClusterName);
         json.WriteString("transport", view.Transport);
         json.WriteNumber("localNode", view.LocalNode?.Value);
+        if (view.SettingsHash is { } hash)
+        {
+            json.WriteNumber("settingsHash", hash);
+        }
+
         if (view.Votes is { } votes)
         {
             json.WriteStartObject("votes");

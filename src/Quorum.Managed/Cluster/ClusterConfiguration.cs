@@ -34,6 +34,14 @@ internal sealed record ClusterConfiguration(
     // Whether corosync.conf has the messages between the nodes encrypted. Null unless it was asked for.
     public EncryptionSetting? Encryption { get; init; }
 
+    // The totem timeouts that the daemon uses. Null unless they were asked for.
+    public (TimeSpan? Token, TimeSpan? Consensus) Timeouts { get; init; }
+
+    public uint? Hash => SettingsHash.Of(Timeouts.Token, Timeouts.Consensus, Votes);
+
+    // Null unless they were asked for, and can be compared.
+    public ConfigVersions? Versions { get; init; }
+
     public static ValueTask<ClusterConfiguration> ReadAsync(
         CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken) =>
         detail == ConfigurationDetail.All
@@ -51,6 +59,8 @@ internal sealed record ClusterConfiguration(
     public ClusterConfiguration RestoredFrom(ClusterConfiguration accepted) => accepted with
     {
         State = HasSameNodes(accepted) ? ConfigurationState.Whole : ConfigurationState.Remembered,
+        Timeouts = Timeouts,
+        Versions = Versions,
         Settings = accepted.Settings is { } options && Settings is { } now
             ? now with
             {
@@ -128,6 +138,11 @@ internal sealed record ClusterConfiguration(
         return configuration with
         {
             Settings = await VoteSettings.ReadAsync(keys).ConfigureAwait(false),
+            Timeouts = (
+                await keys.TimeoutAsync("token").ConfigureAwait(false),
+                await keys.TimeoutAsync("consensus").ConfigureAwait(false)),
+            Versions = await ConfigVersions.ReadAsync(keys, configuration.LocalNode, configuration.Nodes.Keys)
+                .ConfigureAwait(false),
             // By corosync.conf(5) of corosync 3: crypto_cipher counts where it is set, and otherwise secauth.
             Encryption = await keys.TextAsync("totem.crypto_cipher").ConfigureAwait(false) is { } cipher
                 ? cipher is "none" ? EncryptionSetting.Off : EncryptionSetting.On

@@ -67,6 +67,12 @@ public sealed record ClusterView
     // Null when the configuration is missing.
     internal EncryptionSetting? Encryption { get; init; }
 
+    // Null when the timeouts or the votes of corosync.conf are not known.
+    internal uint? SettingsHash { get; init; }
+
+    // Null when they cannot be compared.
+    internal ConfigVersions? ConfigVersions { get; init; }
+
     // Whether a refused reload has deleted a part of the configuration.
     internal ConfigurationState ConfigurationState { get; init; }
 

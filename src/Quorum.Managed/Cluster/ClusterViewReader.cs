@@ -111,6 +111,8 @@ public sealed class ClusterViewReader : IAsyncDisposable
             Votes = votes.Value is { } reported ? ClusterVotes.Of(reported.Own) : null,
             ConfiguredVotes = configuration.Value?.Votes,
             VoteSettings = configuration.Value?.Settings,
+            SettingsHash = configuration.Value?.Hash,
+            ConfigVersions = configuration.Value?.Versions,
             Encryption = configuration.Value?.Encryption,
             ConfigurationState = configuration.Value?.State ?? ConfigurationState.Whole,
             RenumberedMembers = configuration.Value is { Nodes: var listed, State: not ConfigurationState.Lost }

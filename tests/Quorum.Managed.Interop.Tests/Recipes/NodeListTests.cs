@@ -41,7 +41,7 @@ public sealed class NodeListTests : CorosyncFixture
     {
         _cluster = await CorosyncCluster.StartAsync(
             new() { Nodes = 5, DefaultTiming = true, PrivateSharedMemory = true, Timeout = Bound });
-        _firstFile = await File.ReadAllLinesAsync(FileOf(1));
+        _firstFile = await File.ReadAllLinesAsync(_cluster.FileOf(1));
         foreach (CorosyncNode node in _cluster.Nodes)
         {
             await _cluster.StopAsync(node.Id);
@@ -102,8 +102,6 @@ public sealed class NodeListTests : CorosyncFixture
             "two leaders at once");
     }
 
-    private string FileOf(int node) => $"{_cluster.StateDirectory}/node{node}/etc/corosync.conf";
-
     // Leaves neither the number of the last ring nor the last fencing token, as on a new machine.
     private Task EraseAsync(int node) => _cluster.Node(node)
         .SucceedAsync("sh", "-c", "rm -f /var/lib/corosync/ringid_* /dev/shm/quorum_managed.*");
@@ -120,7 +118,7 @@ public sealed class NodeListTests : CorosyncFixture
             .. list.Select(node => $"node {{\nnodeid: {node}\nname: node{node}\n{addresses[node - 1]}\n}}"),
             "}",
         ];
-        return Task.WhenAll(list.Select(node => File.WriteAllLinesAsync(FileOf(node), lines)));
+        return Task.WhenAll(list.Select(node => File.WriteAllLinesAsync(_cluster.FileOf(node), lines)));
     }
 
     private async Task ReloadAsync(int[] on, int[] list)

@@ -14,7 +14,10 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
     private const string Restart = "restart corosync on one node after another, each time while all are members. "
         + "If 'quorum check --without NODE' fails, plan an outage for that restart.";
 
-    // Only this node's corosync.conf is known. Of the other files, only a member's own votes can be seen.
+    // A command that shows the setting.
+    public string Command { get; private init; } = "corosync-cmapctl quorum. nodelist.";
+
+    // Only this node's corosync.conf is known. Of another member's file, only its own votes and its version show.
     public static IReadOnlyList<UnsafeSetting> Of(ClusterView view)
     {
         VoteQuorumFlags flags = view.Votes?.Flags ?? default;
@@ -30,7 +33,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
                 ExpectedVotes(flags, configured) ?? UnexpectedDevice(configured, view.VoteSettings),
                 LastManStanding(flags, nodes),
                 OddVotes(flags, configured) ?? TieBreakerList(flags, configured, view.VoteSettings),
-                OtherVotes(view.Nodes, configured),
+                OtherVotes(view.Nodes, configured) ?? OtherVersion(view.Nodes, view.ConfigVersions),
             ],
         ];
         return [.. found.OfType<UnsafeSetting>()];
@@ -166,4 +169,20 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
                 + $"differently can each find a majority. Give all nodes the same file, and {Reload} "
                 + $"{ConfiguredVotes.CostOfLowering}.",
                 LeastVotes: null);
+
+    // corosync compares the versions only when a node starts, and not after a reload or when a node returns.
+    private static UnsafeSetting? OtherVersion(IReadOnlyList<ClusterNode> nodes, ConfigVersions? versions) =>
+        versions is not (var own, var announced)
+        || nodes.FirstOrDefault(node => node.State == ClusterNodeState.Member
+            && announced.GetValueOrDefault(node.Id, own) != own) is not { } other
+            ? null
+            : new(
+                "config_version",
+                $"{other.Name ?? $"node {other.Id}"} runs with config_version {announced[other.Id]}, and this node "
+                + $"with {own}. If their timeouts or votes differ too, both sides of a cut can have a lease. "
+                + $"Give all nodes the newest corosync.conf, and {Reload}",
+                LeastVotes: null)
+            {
+                Command = "corosync-cmapctl runtime.members.",
+            };
 }

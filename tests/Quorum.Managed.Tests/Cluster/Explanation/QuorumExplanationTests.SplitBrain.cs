@@ -164,6 +164,14 @@ public sealed partial class QuorumExplanationTests
         Assert.That(IsWarned(WithFileVotes(View("1 1 | 3", expected: 3), 3, 1)));
     }
 
+    [TestCase("1 1 1", "node3 runs with config_version 1, and this node with 2")]
+    [TestCase("1 1 | 1", null)]
+    public void Node_with_another_config_version_is_named_while_it_is_a_member(string votes, string? words)
+    {
+        ConfigVersions versions = new(2, new Dictionary<NodeId, ulong> { [new(1)] = 2, [new(3)] = 1 });
+        AssertUnsafe(View(votes) with { ConfigVersions = versions }, words);
+    }
+
     [Test]
     public void Way_back_counts_the_smaller_of_two_numbers_of_votes()
     {
