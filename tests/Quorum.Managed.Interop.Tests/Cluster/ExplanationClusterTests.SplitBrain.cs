@@ -82,15 +82,14 @@ public sealed partial class ExplanationClusterTests
             "1 1 1 1 1", Join("algorithm: ffsplit", "expected_votes: 3"), "problem all: expected_votes",
             "cut 1 2 | 3 4 5 = 3 4 5", "reload 1 = 1 2 3 4 5"),
         Story(
-            "1 1 1", "algorithm: lms", Safe, "edit all: /model:/a votes: 2", "reload 1 = 1 2 3",
-            "problem all: 'expected_votes: 5'", "strand 2 3", "cut 1 | 2 3 = 1", "reload 2 = 1 2 3"),
+            "1 1 1", "algorithm: lms", Safe, "edit all: /model:/a votes: 1", "reload 1 = 1 2 3",
+            "problem all: 'expected_votes: 4'", "strand 2 3", "cut 1 | 2 3 = none", "reload 1 2 = 1 2 3"),
         Story(
-            "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 2", Add("all", "expected_votes: 5"),
-            "reload 1 = 1 2 3", "strand 2 3", "cut 1 | 2 3 = 1", "reload 2 = 1", Safe),
+            "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 1", Add("all", "expected_votes: 4"),
+            "reload 1 = 1 2 3", "strand 2 3", "cut 1 | 2 3 = none", "reload 1 2 = none", Safe),
         Story(
-            "3 1 1", "algorithm: ffsplit", "problem all: 'expected_votes: 6'", "cut 1 | 2 3 = none",
-            "reload 1 2 = 1 2 3", "heal = 1 2 3", Add("all", "expected_votes: 6"), "reload 1 = 1 2 3",
-            "cut 1 | 2 3 = none", "reload 1 2 = none", Safe),
+            "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 2", "reload 1 = 1 2 3", "strand 2 3",
+            "cut 1 | 2 3 = 1", "reload 1 2 = 1", Safe),
 
         // One node's file differs
         Story("1 1 1", "", Add("1", TwoNode), "restart 1 = 1 2 3", "problem 1: two_node", "cut 1 | 2 3 = 1 2? 3?"),

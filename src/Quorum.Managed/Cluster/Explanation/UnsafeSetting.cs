@@ -77,7 +77,7 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
         }
 
         long needed = ConfiguredVotes.NeededOf(Math.Max(given, configured.Tracked));
-        return !Sides(configured).Keys.Any(side => side >= needed && sum - side >= needed) ? null : new(
+        return !Sides(configured).Any(side => side >= needed && sum - side >= needed) ? null : new(
             $"'expected_votes: {given}'",
             $"corosync.conf has 'expected_votes: {given}', and the nodes have {sum} votes. After a cut, a side that "
             + "restarts or reloads corosync can be quorate beside the others. "
@@ -86,10 +86,11 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
     }
 
     // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones. So it would
-    // not help to delete expected_votes. One vote with ffsplit is harmless if the nodes have one vote each.
+    // not help to delete expected_votes. A side still expects its own votes and the device's, so it needs more votes
+    // than the device has. Only lms votes for the smaller side.
     private static UnsafeSetting? UnexpectedDevice(ConfiguredVotes configured, VoteSettings? settings)
     {
-        if (configured is not { AreDeviceVotesGiven: true, IsCountable: true } || settings is null)
+        if (configured is not { AreDeviceVotesGiven: true, IsCountable: true } || settings is not { Algorithm: "lms" })
         {
             return null;
         }
@@ -97,28 +98,23 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
         (long sum, long device) = (configured.VotesOfNodes, (long)configured.DeviceVotes);
         long expected = Math.Max(configured.Expected is { } given and > 0 ? (long)given : sum, settings.TrackedVotes);
         long needed = ConfiguredVotes.NeededOf((ulong)expected);
-        int fewestNodes = settings.Algorithm is "lms" ? 1 : (configured.Nodes.Count + 1) / 2;
         bool canSplit = Sides(configured)
-            .Any(side => side.Value >= fewestNodes && side.Key + device >= needed && sum - side.Key >= needed);
+            .Any(side => side > 0 && side + device >= needed && sum - side >= Math.Max(needed, device + 1));
         return !canSplit ? null : new(
-            "the quorum device's 'votes'",
+            $"'votes: {device}' of the quorum device",
             $"The nodes and the quorum device have {sum + device} votes, but after a restart or a reload corosync "
-            + $"expects only {expected}. After a cut, the side with the device and the other side can then both be "
+            + $"can expect only {expected}. After a cut, the sides with and without the device can then both be "
             + $"quorate. Write 'expected_votes: {sum + device}' in the section quorum on all nodes, and {Reload}",
             needed);
     }
 
-    // Each number of votes that a side can have, with the most nodes that such a side can have. The votes must be
-    // countable, which keeps this small.
-    private static Dictionary<long, int> Sides(ConfiguredVotes configured)
+    // Each number of votes that a side can have. The votes must be countable, which keeps this set small.
+    private static HashSet<long> Sides(ConfiguredVotes configured)
     {
-        Dictionary<long, int> sides = new() { [0] = 0 };
+        HashSet<long> sides = [0];
         foreach (long votes in configured.Nodes.Values.Select(static votes => (long)votes))
         {
-            foreach ((long side, int nodes) in sides.ToArray())
-            {
-                sides[side + votes] = Math.Max(sides.GetValueOrDefault(side + votes), nodes + 1);
-            }
+            sides.UnionWith([.. sides.Select(side => side + votes)]);
         }
 
         return sides;

@@ -115,8 +115,7 @@ public sealed partial class QuorumExplanationTests
 
     [TestCase("1 1 1", "lms", 1u, 3UL, "'expected_votes: 4'")]
     [TestCase("1 1 1", "lms", 1u, null, "'expected_votes: 4'")]
-    [TestCase("1 1 1", "lms", 2u, null, "'expected_votes: 5'")]
-    [TestCase("3 1 1", "ffsplit", 1u, null, "'expected_votes: 6'")]
+    [TestCase("1 1 1", "lms", 2u, null, null)]
     [TestCase("1 1 1", "lms", 1u, 4UL, null)]
     [TestCase("1 1 1", "lms", 2u, 5UL, null)]
     [TestCase("1 1", "lms", 1u, null, null)]
