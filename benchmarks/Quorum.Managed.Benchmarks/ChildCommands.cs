@@ -25,6 +25,14 @@ internal static class ChildCommands
             case ["round-trip", var pairs, var warmUp, var calls, var daemon]:
                 RoundTrip(Number(pairs), TimeSpan.FromMilliseconds(Number(warmUp)), Number(calls), Number(daemon));
                 return 0;
+            case ["threads", var threads, var pairs, var warmUp, var time, var daemon]:
+                ThreadsMeasure.PrintPairs(
+                    Number(threads),
+                    Number(pairs),
+                    TimeSpan.FromMilliseconds(Number(warmUp)),
+                    TimeSpan.FromMilliseconds(Number(time)),
+                    Number(daemon));
+                return 0;
             case ["memory", "native", var count]:
                 Memory(NativeConnection.Connect, connection => connection.GetQuorate(), Number(count));
                 return 0;

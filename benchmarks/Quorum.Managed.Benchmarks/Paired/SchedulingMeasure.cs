@@ -25,11 +25,30 @@ internal static class SchedulingMeasure
         }
 
         CorosyncNode node = await BenchCluster.GetAsync();
-
-        // The loop ends by itself if this process is killed.
-        await using NodeProcess busy = node.Start(
-            "taskset", "-c", Text(first), "sh", "-c", "while kill -0 $0; do :; done", Text(Environment.ProcessId));
+        await using NodeProcess busy = StartBusyProcess(node, first);
         await CompareAsync(context, node, "one of two processors is busy", Goal.AsFast, [first, second]);
+    }
+
+    // The threads, the daemon and the busy process share two processors, however many the machine has.
+    public static async Task ThreadsBesideBusyProcessAsync(PairedContext context)
+    {
+        if (Machine.AllowedProcessors() is not [int first, int second, ..])
+        {
+            context.Skip("it needs two processors");
+            return;
+        }
+
+        const int Threads = 8;
+        string title = $"{Threads} threads beside a busy process, one connection (native: a handle each)";
+        Series throughput = context.Add($"throughput, {title}", "calls/s", Goal.None);
+        Series slowest = context.Add($"slowest call, {title}", "ms", Goal.None);
+        CorosyncNode node = await BenchCluster.GetAsync();
+        await using NodeProcess busy = StartBusyProcess(node, first, second);
+        Plan plan = context.Plan;
+        int warmUp = (int)plan.WarmUpTime.TotalMilliseconds;
+        int time = (int)plan.ThreadTime.TotalMilliseconds;
+        string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
+        await RunPinnedAsync(node, [first, second], child, throughput, slowest);
     }
 
     // corosync's default. The kernel wakes such a process where it ran last, even if the client runs there now.
@@ -57,21 +76,29 @@ internal static class SchedulingMeasure
     {
         Series p50 = context.Add($"{title}, p50", "us", goal);
         Series p99 = context.Add($"{title}, p99", "us", Goal.None);
+
+        // With one processor, the runtime waits longer before it optimises.
+        Plan plan = context.Plan;
+        int warmUp = (int)plan.WarmUpTime.TotalMilliseconds * (processors.Length == 1 ? 3 : 1);
+        string[] child = ChildCommands.Command("round-trip", plan.LoopPairs, warmUp, plan.LoopCalls, node.Pid);
+        await RunPinnedAsync(node, processors, child, p50, p99);
+    }
+
+    // The client needs its own process, because the runtime counts the processors only when a process starts. Each line
+    // that the child prints has a pair for each of the two series.
+    private static async Task RunPinnedAsync(
+        CorosyncNode node, int[] processors, string[] child, Series first, Series second)
+    {
         await PinAsync(node, processors);
         try
         {
-            // This needs its own process, because the runtime counts the processors only when a process starts. With
-            // one processor, it waits longer before it optimises.
-            Plan plan = context.Plan;
-            int warmUp = (int)plan.WarmUpTime.TotalMilliseconds * (processors.Length == 1 ? 3 : 1);
-            string[] child = ChildCommands.Command("round-trip", plan.LoopPairs, warmUp, plan.LoopCalls, node.Pid);
             string output = await RunAsync(node, ["taskset", "-c", Text(processors), .. child]);
             foreach (string line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries))
             {
                 double[] figures =
                     [.. line.Split(' ').Select(figure => double.Parse(figure, CultureInfo.InvariantCulture))];
-                p50.Add(figures[0], figures[1]);
-                p99.Add(figures[2], figures[3]);
+                first.Add(figures[0], figures[1]);
+                second.Add(figures[2], figures[3]);
             }
         }
         finally
@@ -79,6 +106,10 @@ internal static class SchedulingMeasure
             await PinAsync(node, Machine.AllowedProcessors());
         }
     }
+
+    // The loop ends by itself if this process is killed.
+    private static NodeProcess StartBusyProcess(CorosyncNode node, params int[] processors) => node.Start(
+        "taskset", "-c", Text(processors), "sh", "-c", "while kill -0 $0; do :; done", Text(Environment.ProcessId));
 
     private static Task<string> PinAsync(CorosyncNode node, int[] processors) =>
         RunAsync(node, "taskset", "-a", "-c", "-p", Text(processors), Text(node.Pid));

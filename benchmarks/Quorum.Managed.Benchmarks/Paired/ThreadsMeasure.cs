@@ -19,6 +19,28 @@ internal static class ThreadsMeasure
         }
     }
 
+    // Runs in a child process. Prints one line for each pair: calls a second native and managed, and the slowest call
+    // native and managed.
+    public static void PrintPairs(int threads, int pairs, TimeSpan warmUp, TimeSpan time, int daemonPid)
+    {
+        NativeConnection[] handles = [.. Enumerable.Range(0, threads).Select(static _ => NativeConnection.Connect())];
+        using QuorumConnection connection = QuorumConnection.Connect();
+        WarmUp.Repeat(warmUp, () => Throughput(threads, time, _ => connection.GetQuorate, daemonPid));
+        List<string> lines = [];
+        for (int pair = 0; pair < pairs; pair++)
+        {
+            Figures native = Throughput(threads, time, i => handles[i].GetQuorate, daemonPid);
+            Figures shared = Throughput(threads, time, _ => connection.GetQuorate, daemonPid);
+            lines.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{native.CallsPerSecond} {shared.CallsPerSecond} "
+                + $"{native.Slowest.TotalMilliseconds} {shared.Slowest.TotalMilliseconds}"));
+        }
+
+        Array.ForEach(handles, handle => handle.Dispose());
+        lines.ForEach(Console.WriteLine);
+    }
+
     // Each number of threads gets a new daemon, and only the connections that it uses.
     private static async Task RunAsync(PairedContext context, int threads)
     {
