@@ -21,7 +21,8 @@ trap 'rm -rf "$log" "$stage"' EXIT
 rm -rf "$stage" artifacts/site
 mkdir -p "$stage"
 # The samples are shown with their files, and all others only as pages.
-find samples deploy/nuget.config -type f -not -path '*/bin/*' -not -path '*/obj/*' -exec cp --parents {} "$stage" \;
+find samples deploy/nuget.config tests/Quorum.Managed.Hosting.Tests/Pages/OrderService.cs \
+    -type f -not -path '*/bin/*' -not -path '*/obj/*' -exec cp --parents {} "$stage" \;
 find docs protocol-docs benchmarks deploy/README.md tests/README.md tests/results.md tests/run.sh \
     src/Quorum.Managed.{Protocol,Ipc}/README.md \
     tests/{Quorum.Managed.Simulation.Tests,compatibility}/README.md assets LICENSE ./*.md -type f \
