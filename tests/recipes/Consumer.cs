@@ -6,7 +6,7 @@ using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
 string url = builder.Configuration.GetConnectionString("Nats") ?? throw new("ConnectionStrings__Nats is not set.");
-if (args is ["create"])
+if (args.Any(argument => argument.Trim().Equals("create", StringComparison.OrdinalIgnoreCase)))
 {
     await using NatsClient nats = new(url);
     INatsJSContext broker = nats.CreateJetStreamContext();
@@ -18,6 +18,7 @@ if (args is ["create"])
     if (!await broker.ListConsumerNamesAsync("orders").ContainsAsync("billing"))
     {
         // The broker holds back the next message until the last one is acknowledged, which keeps their order.
+        // Raise AckWait if your handler can take longer, or even a healthy leader may handle a message twice.
         ConsumerConfig config = new("billing") { MaxAckPending = 1, AckWait = TimeSpan.FromSeconds(30) };
         await broker.CreateConsumerAsync("orders", config);
     }

@@ -9,9 +9,11 @@ IHost host = builder.Build();
 await using (AsyncServiceScope scope = host.Services.CreateAsyncScope())
 {
     DatabaseFacade database = scope.ServiceProvider.GetRequiredService<BillingContext>().Database;
-    database.SetCommandTimeout(TimeSpan.FromMinutes(10)); // Limits each statement, and the wait for another node.
+    // Limits each statement, and the wait for another node. Raise it if your migrations can take longer.
+    database.SetCommandTimeout(TimeSpan.FromMinutes(10));
     await database.OpenConnectionAsync(); // The lock belongs to this session, and ends with it.
-    await database.ExecuteSqlRawAsync("SET idle_session_timeout = '30s'"); // Ends the session if this process freezes.
+    // Ends the session if this process freezes. Raise it if your seeding code works longer between two statements.
+    await database.ExecuteSqlRawAsync("SET idle_session_timeout = '30s'");
     await database.ExecuteSqlRawAsync("SELECT pg_advisory_lock(1001)"); // Any number that nothing else locks.
     await database.MigrateAsync();
     await database.ExecuteSqlRawAsync("SELECT pg_advisory_unlock(1001); RESET idle_session_timeout");

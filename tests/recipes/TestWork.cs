@@ -5,6 +5,7 @@ using System.Threading.Channels;
 // Takes the place of Work.cs in the tests of docs/recipes.md. A job runs until it is cancelled, or until the test
 // writes a line, and throws if that line is "fail". All nodes lock the same file for their jobs, so two jobs at once
 // show without a look at any clock. With WORK_SQL, a job runs these statements in a transaction that lasts to its end.
+// With WORK_ROWS, a job reads the result of these statements slowly, and then ends by itself.
 internal static class Work
 {
     private static readonly ChannelReader<string> Lines = ReadLines();
@@ -18,7 +19,9 @@ internal static class Work
         Console.WriteLine($"work {(held is null ? "overlaps" : isHasty ? "has not paused" : "starts")} {name}");
         try
         {
-            await (Setting("WORK_SQL") is { } sql ? WriteAsync(sql, cancellationToken) : WaitAsync(cancellationToken));
+            await (Setting("WORK_SQL") is { } sql ? WriteAsync(sql, cancellationToken)
+                : Setting("WORK_ROWS") is { } query ? ReadSlowlyAsync(query, cancellationToken)
+                : WaitAsync(cancellationToken));
         }
         catch (OperationCanceledException)
         {
@@ -38,11 +41,37 @@ internal static class Work
     }
 
     // Not every program has Npgsql. WORK_TIMEOUT replaces its 30 s for a command.
+    private static DbConnection CreateConnection() => (DbConnection)Activator.CreateInstance(
+        Type.GetType("Npgsql.NpgsqlConnection, Npgsql", throwOnError: true)!,
+        $"{Setting("ConnectionStrings__Billing")};Command Timeout={Setting("WORK_TIMEOUT") ?? "30"}")!;
+
+    private static async Task ReadSlowlyAsync(string sql, CancellationToken cancellationToken)
+    {
+        await using DbConnection database = CreateConnection();
+        await database.OpenAsync(cancellationToken);
+        await using DbCommand command = database.CreateCommand();
+        command.CommandText = sql;
+        int count = 0;
+        await using (DbDataReader rows = await command.ExecuteReaderAsync(cancellationToken))
+        {
+            while (await rows.ReadAsync(cancellationToken))
+            {
+                // The pause stands for a mail. 700 pauses outlast each of the role's limits.
+                if (++count <= 700)
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
+                }
+            }
+        }
+
+        command.CommandText = "COMMIT"; // Fails if the server has ended the session, even without a transaction.
+        await command.ExecuteNonQueryAsync(cancellationToken);
+        Console.WriteLine($"work has read {count} rows");
+    }
+
     private static async Task WriteAsync(string sql, CancellationToken cancellationToken)
     {
-        await using var database = (DbConnection)Activator.CreateInstance(
-            Type.GetType("Npgsql.NpgsqlConnection, Npgsql", throwOnError: true)!,
-            $"{Setting("ConnectionStrings__Billing")};Command Timeout={Setting("WORK_TIMEOUT") ?? "30"}")!;
+        await using DbConnection database = CreateConnection();
         await database.OpenAsync(cancellationToken);
         await using DbTransaction transaction = await database.BeginTransactionAsync(cancellationToken);
         await using DbCommand command = database.CreateCommand();

@@ -11,6 +11,7 @@ app.Lifetime.ApplicationStopping.Register(() =>
     if (app.Lifetime.ApplicationStarted.IsCancellationRequested)
     {
         // Running requests get 5 s. Kestrel then aborts them, and the host stops its other services.
+        // For slower requests, raise this limit, but keep it well below ShutdownTimeout.
         CancellationTokenSource limit = new(TimeSpan.FromSeconds(5));
         _ = app.Services.GetRequiredService<IServer>().StopAsync(limit.Token);
     }

@@ -189,7 +189,7 @@ public sealed partial class FenceTests(string database)
             .Replace("1min", "1s", StringComparison.Ordinal)
         : Limits().Matches(Page)
             .First(row => row.Groups["name"].Value.Equals(database, StringComparison.OrdinalIgnoreCase))
-            .Groups["line"].Value.Replace("10", "1", StringComparison.Ordinal) + ";";
+            .Groups["line"].Value.Replace("60", "1", StringComparison.Ordinal) + ";";
 
     [GeneratedRegex("```sql\n(?<sql>UPDATE fence .*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex SqlBlock();

@@ -85,6 +85,18 @@ public sealed class ConsumerTests : JobFixture
         await nodes.StartProgram(1, program).UntilJobAsync();
     }
 
+    [TestCase("create --environment Production")]
+    [TestCase("--environment Production create")]
+    public async Task Command_that_creates_works_beside_other_arguments(string arguments)
+    {
+        string[] program = await Builds.CommandOfAsync("Consumer");
+        await using JobCluster nodes = await JobCluster.StartAsync();
+        await nodes.Broker.StartAsync();
+        JobProcess creation = nodes.StartProgram(3, [.. program, .. arguments.Split(' ')]);
+        Assert.That(await creation.UntilExitAsync(), Is.Zero, creation.Error);
+        await nodes.Broker.AskAsync(JobBroker.ConsumerInfo);
+    }
+
     [Test]
     public async Task Leader_reports_a_stream_that_is_gone_and_continues_when_it_is_back()
     {

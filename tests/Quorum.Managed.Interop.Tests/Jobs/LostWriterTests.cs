@@ -30,13 +30,41 @@ public sealed class LostWriterTests : JobFixture
     // The statement of a frozen process runs to its end, as the page says. The others never end by themselves.
     [Test]
     public Task Next_leader_writes_after_a_loss_during_a_statement() =>
-        JobCluster.PlayEachAsync(
-            Enum.GetValues<Loss>(), (nodes, loss) => LoseAtGateAsync(nodes, loss, "", opens: loss == Loss.Freeze));
+        JobCluster.PlayEachAsync(Enum.GetValues<Loss>(), static async (nodes, loss) =>
+            await AssertOnlyWriterAsync(nodes, await LoseAtGateAsync(nodes, loss, "", opens: loss == Loss.Freeze)));
 
     [Test]
-    public Task Next_leader_writes_after_a_loss_while_the_server_sends_a_result() =>
-        JobCluster.PlayEachAsync(
-            Enum.GetValues<Loss>(), static (nodes, loss) => LoseAtGateAsync(nodes, loss, LargeResult, opens: true));
+    public async Task Next_leader_writes_after_a_kill_while_the_server_sends_a_result()
+    {
+        await using JobCluster nodes = await JobCluster.StartAsync();
+        await AssertOnlyWriterAsync(nodes, await LoseAtGateAsync(nodes, Loss.Kill, LargeResult, opens: true));
+    }
+
+    // No limit ends these sessions soon, because it would also end the session of a slow reader.
+    [Test]
+    public Task Next_leader_writes_after_an_operator_has_ended_a_session_that_sends_a_result() =>
+        JobCluster.PlayEachAsync([Loss.Cut, Loss.Freeze], static async (nodes, loss) =>
+        {
+            JobProcess next = await LoseAtGateAsync(nodes, loss, LargeResult, opens: true);
+            await next.UntilJobAsync();
+            await nodes.Database.UntilSessionsWaitAsync(1);
+            await nodes.Database.QueryAsync(nodes.WithOwnAddresses(RecipePage.Code("SELECT pg_terminate_backend")));
+            await AssertOnlyWriterAsync(nodes, next);
+        });
+
+    // The result fills the client's TCP window, which tcp_user_timeout would take for a lost client.
+    [TestCase(false)]
+    [TestCase(true)]
+    public async Task Healthy_job_keeps_its_session_while_it_works_row_by_row(bool inTransaction)
+    {
+        await using JobCluster nodes = await JobCluster.StartAsync();
+        string[] command = await PrepareAsync(nodes, "DailyJob");
+        string begin = inTransaction ? $"BEGIN; {RecipePage.Code("SET LOCAL ")};" : "";
+        JobProcess leader = nodes.StartProgram(
+            1, [$"WORK_ROWS={begin} SELECT id, repeat('x', 81) FROM generate_series(1, 2000) id", .. command]);
+        await leader.UntilJobAsync();
+        Assert.That(await leader.UntilAsync("work "), Is.EqualTo("has read 2000 rows"));
+    }
 
     // The job's statement takes longer than each of the role's limits.
     [Test]
@@ -55,7 +83,8 @@ public sealed class LostWriterTests : JobFixture
         return await Builds.CommandOfAsync(program);
     }
 
-    private static async Task LoseAtGateAsync(JobCluster nodes, Loss loss, string afterGate, bool opens)
+    // Returns the next leader.
+    private static async Task<JobProcess> LoseAtGateAsync(JobCluster nodes, Loss loss, string afterGate, bool opens)
     {
         string[] command = await PrepareAsync(nodes, "DailyJob");
         NodeProcess gate = await nodes.Database.CloseGateAsync();
@@ -69,7 +98,7 @@ public sealed class LostWriterTests : JobFixture
             await gate.WriteLineAsync("ROLLBACK;");
         }
 
-        await AssertOnlyWriterAsync(nodes, next);
+        return next;
     }
 
     private static async Task AssertOnlyWriterAsync(JobCluster nodes, JobProcess leader)

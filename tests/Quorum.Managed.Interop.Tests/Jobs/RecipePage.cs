@@ -24,6 +24,9 @@ internal static partial class RecipePage
     public static IEnumerable<string> Lines(string start) =>
         Text.Split('\n').Where(line => line.StartsWith(start, StringComparison.Ordinal));
 
+    /// <summary>The page's only inline code that begins with a text.</summary>
+    public static string Code(string start) => start + Between($"`{start}", "`");
+
     /// <summary>The page's only block in a language.</summary>
     public static string Block(string language) => Between($"```{language}\n", "```");
 
