@@ -3,8 +3,8 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// Typed requests on a transport's connection, for code that connects to a service. They throw the transport's
-// IpcException, and the caller turns it into an exception with a meaning.
+// Typed requests on a transport's connection, for blocking calls and for code that connects to a service. They throw
+// the transport's IpcException, and the caller turns it into an exception with a meaning.
 internal static class Exchanges
 {
     public static ValueTask<IpcConnection> ConnectAsync(
