@@ -43,4 +43,5 @@ groups:
           summary: "The nodes of {{ or $labels.exported_cluster $labels.cluster }} run with different settings"
           description: >-
             Their timeouts, node lists, votes or tie breakers differ, so both sides of a partition can have a lease.
-            quorum_settings_hash shows which nodes differ. Compare their corosync.conf.
+            quorum_settings_hash shows which nodes differ. Compare their corosync.conf. A corrected tie breaker also
+            needs a restart of corosync.

@@ -83,13 +83,17 @@ public sealed partial class ExplanationClusterTests
             "cut 1 2 | 3 4 5 = 3 4 5", "reload 1 = 1 2 3 4 5"),
         Story(
             "1 1 1", "algorithm: lms", Safe, "edit all: /model:/a votes: 1", "reload 1 = 1 2 3",
-            "problem all: 'expected_votes: 4'", "strand 2 3", "cut 1 | 2 3 = none", "reload 1 2 = 1 2 3"),
+            "problem all: line 'votes'", "strand 2 3", "cut 1 | 2 3 = none", "reload 1 2 = 1 2 3"),
         Story(
             "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 1", Add("all", "expected_votes: 4"),
             "reload 1 = 1 2 3", "strand 2 3", "cut 1 | 2 3 = none", "reload 1 2 = none", Safe),
         Story(
             "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 2", "reload 1 = 1 2 3", "strand 2 3",
             "cut 1 | 2 3 = 1", "reload 1 2 = 1", Safe),
+        Story(
+            "1 1 1", "algorithm: lms", "edit all: /model:/a votes: 1", Add("all", "expected_votes: 3"),
+            "restart 1 2 3 = 1 2 3", "problem all: line 'votes'", @"edit all: /^votes\|expected_votes/d",
+            "reload 1 = 1 2 3", "strand 2 3", "cut 1 | 2 3 = 1", "reload 1 2 = 1", Safe),
 
         // One node's file differs
         Story("1 1 1", "", Add("1", TwoNode), "restart 1 = 1 2 3", "problem 1: two_node", "cut 1 | 2 3 = 1 2? 3?"),

@@ -85,9 +85,9 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
             needed);
     }
 
-    // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones. So it would
-    // not help to delete expected_votes. A side still expects its own votes and the device's, so it needs more votes
-    // than the device has. Only lms votes for the smaller side.
+    // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones. That happens
+    // without expected_votes too. A side still expects its own votes and the device's, so it needs more votes than the
+    // device has. Only lms votes for the smaller side.
     private static UnsafeSetting? UnexpectedDevice(ConfiguredVotes configured, VoteSettings? settings)
     {
         if (configured is not { AreDeviceVotesGiven: true, IsCountable: true } || settings is not { Algorithm: "lms" })
@@ -100,11 +100,16 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
         long needed = ConfiguredVotes.NeededOf((ulong)expected);
         bool canSplit = Sides(configured)
             .Any(side => side > 0 && side + device >= needed && sum - side >= Math.Max(needed, device + 1));
+
+        // Without the device's votes, corosync does not start beside expected_votes or a node with other votes.
+        string remedy = configured.Nodes.Values.All(static votes => votes == 1)
+            ? "Delete the device's line 'votes' and any line 'expected_votes'"
+            : $"Write 'expected_votes: {sum + device}' in the section quorum";
         return !canSplit ? null : new(
             $"'votes: {device}' of the quorum device",
             $"The nodes and the quorum device have {sum + device} votes, but after a restart or a reload corosync "
             + $"can expect only {expected}. After a cut, the sides with and without the device can then both be "
-            + $"quorate. Write 'expected_votes: {sum + device}' in the section quorum on all nodes, and {Reload}",
+            + $"quorate. {remedy} on all nodes, and {Reload}",
             needed);
     }
 

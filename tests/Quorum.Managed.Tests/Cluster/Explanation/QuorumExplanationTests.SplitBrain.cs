@@ -113,8 +113,9 @@ public sealed partial class QuorumExplanationTests
         string list, VoteQuorumFlags flags, string? words) =>
         AssertUnsafe(WithBreaker(View("1 1", flags), list), words);
 
-    [TestCase("1 1 1", "lms", 1u, 3UL, "'expected_votes: 4'")]
-    [TestCase("1 1 1", "lms", 1u, null, "'expected_votes: 4'")]
+    [TestCase("1 1 1", "lms", 1u, 3UL, "and any line 'expected_votes'")]
+    [TestCase("1 1 1", "lms", 1u, null, "Delete the device's line 'votes'")]
+    [TestCase("3 1 1", "lms", 1u, null, "Write 'expected_votes: 6'")]
     [TestCase("1 1 1", "lms", 2u, null, null)]
     [TestCase("1 1 1", "lms", 1u, 4UL, null)]
     [TestCase("1 1 1", "lms", 2u, 5UL, null)]
