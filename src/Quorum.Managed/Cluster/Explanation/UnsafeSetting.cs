@@ -85,8 +85,8 @@ internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
             needed);
     }
 
-    // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones. That happens
-    // without expected_votes too. A side still expects its own votes and the device's, so it needs more votes than the
+    // If corosync.conf states the device's votes, a start or a reload leaves them out of the expected ones, even
+    // without expected_votes. A side still expects its own votes and the device's, so it needs more votes than the
     // device has. Only lms votes for the smaller side.
     private static UnsafeSetting? UnexpectedDevice(ConfiguredVotes configured, VoteSettings? settings)
     {

@@ -282,7 +282,8 @@ public sealed partial class QuorumExplanationTests
         Assert.That(all.Without(Nodes("2 3")).StaysQuorate, Is.Null);
         Assert.That(all.Text, Does.EndWith(
             "corosync cannot count 600 votes, and takes 45 for enough: after a cut several sides can be quorate. Give the "
-            + "nodes fewer votes, 509 in all at most. Lowering votes can cost quorum for a moment, so plan an outage."));
+            + "nodes fewer votes, 509 in all at most. "
+            + "Lowering votes can cost quorum for a moment, so plan an outage."));
         Assert.That(View("200 | 200 200").Explain().Text, Does.StartWith("Quorate with 200 of 600 votes"));
         Assert.That(View("255 254").Explain().IsExclusive, Is.True, "509 votes, of which 255 are needed");
         Assert.That(View("255 255").Explain().IsExclusive, Is.False, "510 votes, of which 0 are enough");
