@@ -123,6 +123,8 @@ public sealed class SkippedStopTests
     public Task Statement_after_a_delay_that_ends_is_right(string body) => CheckAsync(body);
 
     [TestCase(Piece + " «timer?.Dispose();»")]
+    [TestCase(Piece + " leads = false; «" + Stop + "»")]
+    [TestCase(Piece + " Write(); «timer?.Dispose();» " + Stop)]
     [TestCase(Piece + " Console.WriteLine(); «await scheduler.StopAsync(default).ConfigureAwait(false);»")]
     [TestCase("while (true) { " + Piece + " «" + Stop + "» }")]
     [TestCase("await Sleep(); «" + Stop + "» Task Sleep() => Task.Delay(int.MaxValue, lost);")]
