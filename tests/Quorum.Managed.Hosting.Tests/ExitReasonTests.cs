@@ -57,6 +57,35 @@ public sealed class ExitReasonTests : HostFixture
         Assert.That(job.Lines.Any(static line => line.Id == 20), Is.EqualTo(serviceHasHeard), "the host waits");
     }
 
+    // The end of the work ends its term. At a planned stop, the service must not take that for a loss.
+    [Test]
+    public async Task Overdue_work_that_ends_before_its_service_hears_of_it_fails_only_after_a_loss(
+        [Values] bool isPlanned)
+    {
+        TaskCompletionSource batch = new();
+        await using Job job = new(leads: true, Time, _ => batch.Task);
+        using IHost host = Build(builder => builder.Services.AddSingleton<IHostedService>(job.Service));
+        await host.StartAsync();
+        await job.BeginAsync();
+        Task stopping = isPlanned
+            ? job.Service.StopAsync(CancellationToken.None)
+            : Task.Run(() => job.Election.Follow());
+        await Wait.UntilAsync(() => Time.IsArmed(Grace, Grace), "the grace");
+        Time.Advance(Grace);
+        await Wait.ForAsync(job.IsOverdue.Task);
+        batch.SetResult();
+        await Wait.UntilAsync(
+            () => job.Election.Leader is null && job.Lines.Any(static line => line.Id == 9), "the end of the work");
+
+        job.MayHear.SetResult();
+        await Wait.ForAsync(stopping);
+        await Assert.ThatAsync(
+            () => Wait.ForAsync(job.Service.ExecuteTask!),
+            isPlanned ? Throws.Nothing : Throws.TypeOf<TimeoutException>());
+        Assert.That(job.Errors, isPlanned ? Is.Empty : Is.EqualTo(["ServiceFailed"]));
+        Assert.That(Environment.ExitCode, Is.EqualTo(isPlanned ? 0 : 1));
+    }
+
     // Nobody awaits a service that the program has started, so no host logs its exception.
     [Test]
     public async Task Failure_of_a_service_without_a_host_is_logged([Values] bool leads)
@@ -139,14 +168,13 @@ public sealed class ExitReasonTests : HostFixture
         private readonly FakeLogger _logger = new();
         private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly FakeQuorumMonitor _monitor;
-        private readonly FakeLeaderElection _election;
 
         public Job(bool leads, TimeProvider time, Func<CancellationToken, Task> work)
         {
             _monitor = new(timeProvider: time);
-            _election = new("billing", time);
+            Election = new("billing", time);
             Service = leads
-                ? new Leader(HeldTimeout.Around<ILeaderElection>(_election, HoldAsync), _logger, WorkAsync)
+                ? new Leader(HeldTimeout.Around<ILeaderElection>(Election, HoldAsync), _logger, WorkAsync)
                 : new Quorate(HeldTimeout.Around<IQuorumMonitor>(_monitor, HoldAsync), _logger, WorkAsync);
 
             Task WorkAsync(CancellationToken lost)
@@ -155,6 +183,8 @@ public sealed class ExitReasonTests : HostFixture
                 return work(lost);
             }
         }
+
+        public FakeLeaderElection Election { get; }
 
         public BackgroundService Service { get; }
 
@@ -170,7 +200,7 @@ public sealed class ExitReasonTests : HostFixture
         public Task BeginAsync()
         {
             _monitor.SetQuorate();
-            _election.Lead();
+            Election.Lead();
             return Wait.ForAsync(_started.Task);
         }
 
@@ -178,7 +208,7 @@ public sealed class ExitReasonTests : HostFixture
         {
             Service.Dispose();
             _monitor.Dispose();
-            return _election.DisposeAsync();
+            return Election.DisposeAsync();
         }
 
         private async Task<bool> HoldAsync(Task<bool> call)
