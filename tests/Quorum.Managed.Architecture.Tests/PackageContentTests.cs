@@ -50,6 +50,12 @@ public sealed class PackageContentTests
             Is.Empty);
     }
 
+    // One file that fits every framework makes NuGet accept the package for .NET 8, where it has no assembly.
+    [TestCaseSource(nameof(Ids))]
+    public void Package_has_no_file_that_lets_an_older_framework_restore_it(string id) => Assert.That(
+        Files($"{Unpacked}/{id}", "*").Select(file => Path.GetRelativePath($"{Unpacked}/{id}", file)),
+        Has.None.Match(@"^(lib|ref|build\w*|content\w*)/(?!net10\.0/)"));
+
     [Test]
     public void Static_linker_is_given_each_native_function_that_the_libraries_import()
     {
@@ -62,7 +68,7 @@ public sealed class PackageContentTests
                 let library = reader.GetModuleReference(import.Module)
                 select $"{reader.GetString(library.Name)}!{reader.GetString(import.Name)}");
         IEnumerable<string> named = XDocument
-            .Load($"{Unpacked}/Quorum.Managed.Ipc/buildTransitive/Quorum.Managed.Ipc.targets")
+            .Load($"{Unpacked}/Quorum.Managed.Ipc/buildTransitive/net10.0/Quorum.Managed.Ipc.targets")
             .Descendants("_QuorumManagedLibc")
             .SelectMany(static item => item.Attribute("Include")!.Value.Split(';'), static (_, name) => "libc!" + name);
 
