@@ -226,6 +226,18 @@ public sealed class SampleCopyTests
             output);
     }
 
+    [TestCase("--list flat", 0, "Harness.Calls.GetQuorateAsync")]
+    [TestCase("--info", 0, "BenchmarkDotNet")]
+    [TestCase("--help", 0, "--filter")]
+    [TestCase("--list nonsense", 1, "list")]
+    [TestCase("--job dry --envVars DOTNET_TieredPGO:0", 1, "--envVars does not reach")]
+    public async Task Harness_that_measures_nothing_fails_only_for_wrong_options(string options, int code, string text)
+    {
+        CommandResult end = await PackageFeed.EndAsync(["dotnet", ProgramOf("Harness"), .. options.Split(' ')]);
+        Assert.That(end.Output + end.Error, Does.Contain(text));
+        Assert.That(end.ExitCode, Is.EqualTo(code));
+    }
+
     [Test]
     public async Task Tests_of_the_copied_test_project_pass()
     {
