@@ -7,15 +7,18 @@ namespace Quorum.Managed.Interop.Tests;
 /// <remarks>Times are of <see cref="Stopwatch.GetTimestamp"/>, the one clock of the experiments.</remarks>
 internal readonly record struct YesSpan(long From, long To, RingId? Ring, NodeList Members)
 {
+    // The manual allows old members only "just after" a join. That takes milliseconds, and longer on a busy machine.
+    private static readonly long LongestChange = 5 * Stopwatch.Frequency;
+
     /// <summary>The last time at which the monitor did not say IsChanging.</summary>
     public long SteadyTo { get; init; } = To;
 
     /// <summary>How long this yes of a node, and that of another node, broke the promise of docs/lease.md.</summary>
-    /// <remarks>A node that has joined the other's ring may show its old members while it says IsChanging.</remarks>
+    /// <remarks>A node that has joined the other's ring may briefly show its old members, with IsChanging.</remarks>
     public TimeSpan Conflict(int node, YesSpan other, int otherNode) =>
         Ring!.Value.Sequence > other.Ring!.Value.Sequence ? other.Conflict(otherNode, this, node)
         : !other.Has(node) ? Overlap(other) ?? TimeSpan.Zero
-        : !Has(otherNode) ? other.Within(From, SteadyTo) ?? TimeSpan.Zero
+        : !Has(otherNode) ? other.Within(From, SteadyTo) ?? Within(other.From + LongestChange, other.To) ?? TimeSpan.Zero
         : TimeSpan.Zero;
 
     public bool Has(int node) => Members.Any(member => member.Value == (uint)node);

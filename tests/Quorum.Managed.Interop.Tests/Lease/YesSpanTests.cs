@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Interop.Tests;
@@ -16,6 +17,17 @@ public sealed class YesSpanTests
         YesSpan one = new(0, 3000, new RingId(new NodeId(1), 4), List(older)) { SteadyTo = isChanging ? 500 : 3000 };
         YesSpan two = new(1000, 4000, new RingId(new NodeId(1), 8), List(newer));
         Assert.That(two.Conflict(2, one, 1), Is.EqualTo(one.Conflict(1, two, 2)));
+        return one.Conflict(1, two, 2) > TimeSpan.Zero;
+    }
+
+    [TestCase(4, ExpectedResult = false)]
+    [TestCase(6, ExpectedResult = true)]
+    public bool Joined_node_must_not_show_its_old_members_for_long(int seconds)
+    {
+        long joined = 60 * Stopwatch.Frequency;
+        long end = joined + (seconds * Stopwatch.Frequency);
+        YesSpan one = new(0, end, new RingId(new NodeId(1), 4), List("1 3")) { SteadyTo = 0 };
+        YesSpan two = new(joined, 2 * end, new RingId(new NodeId(1), 8), List("1 2 3"));
         return one.Conflict(1, two, 2) > TimeSpan.Zero;
     }
 
