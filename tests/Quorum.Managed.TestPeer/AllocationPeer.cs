@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Quorum.Managed.TestSupport;
+using Quorum.Managed.TestSupport.Raw;
+
+namespace Quorum.Managed.TestPeer;
+
+// Counts what all threads allocate for calls that wait. That needs a process of its own, because the test runner polls
+// its parent process, and allocates 168 bytes for that every 100 ms. On a busy machine no round is shorter than that.
+//
+// The runtime allocates now and then too, as for a new thread. So rounds go on until one counts nothing: an allocation
+// of the product would be in every round. Prints the least count.
+internal static class AllocationPeer
+{
+    private const int Rounds = 30;
+    private static readonly TimeSpan Time = TimeSpan.FromMinutes(1);
+
+    // delay: how late the answer is.
+    [SuppressMessage("Reliability", "CA2012", Justification = "Each is awaited once, when all have begun.")]
+    public static async Task<int> RunAsync(int callers, int calls, TimeSpan delay, bool cancellable)
+    {
+        using RawDaemon daemon = new();
+        QuorumConnectionOptions options = new()
+        {
+            Endpoint = QuorumEndpoint.Abstract(daemon.Name),
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
+        };
+        (QuorumConnection connected, RawPeer peer) = await daemon.ConnectAsync(
+            () => QuorumConnection.ConnectAsync(options), static peer => peer.AcceptSharedMemory().AnswerType());
+        using RawAnswerer answerer = new RawAnswerer(peer) { NeedsPermit = true }.Start();
+        using QuorumConnection connection = connected;
+        using CancellationTokenSource source = new();
+        ValueTask<bool>[] pending = new ValueTask<bool>[callers];
+        long least = long.MaxValue;
+        Stopwatch running = Stopwatch.StartNew();
+        for (int round = 0; least > 0 && (round < Rounds || running.Elapsed < Time); round++)
+        {
+            long before = GC.GetTotalAllocatedBytes(precise: true);
+            for (int call = 0; call < calls; call++)
+            {
+                for (int caller = 0; caller < callers; caller++)
+                {
+                    pending[caller] = connection.GetQuorateAsync(cancellable ? source.Token : CancellationToken.None);
+                }
+
+                Quiet.For(delay);
+                foreach (ValueTask<bool> answer in pending)
+                {
+                    if (answer.IsCompleted)
+                    {
+                        throw new InvalidOperationException("The call has completed before it was answered.");
+                    }
+
+                    answerer.Permit();
+                    _ = await answer;
+                }
+            }
+
+            least = Math.Min(least, GC.GetTotalAllocatedBytes(precise: true) - before);
+        }
+
+        Console.WriteLine($"{least} bytes");
+        return 0;
+    }
+}
