@@ -15,6 +15,16 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
     public void TakeAnAnswerForLostSoon() => Connection.Requests.AnswerTimeout = TimeSpan.FromSeconds(1);
 
     [Test]
+    public void The_time_for_an_answer_is_a_second_by_default()
+    {
+        (IpcConnection connection, _) = Connect(Options);
+        using (connection)
+        {
+            Assert.That(connection.Requests.AnswerTimeout, Is.EqualTo(TimeSpan.FromSeconds(1)));
+        }
+    }
+
+    [Test]
     [Category(Lane.Slow)]
     public void An_answer_that_never_comes_ends_the_connection_and_not_every_later_call([Values] bool async)
     {

@@ -345,6 +345,20 @@ public sealed class LeaderElectionTests
         Assert.That(() => Wait.ForAsync(late!), Throws.InstanceOf<OperationCanceledException>());
     }
 
+    [TestCase(true, 1)]
+    [TestCase(false, 5)]
+    public async Task Default_grace_is_as_documented(bool isElected, int seconds)
+    {
+        SuspendableTimeProvider time = new();
+        await using LeaderElection election = new("billing", NoDaemon, time, (_, _, _) => _source);
+        _source.Give(token: 1, end: isElected ? time.Now() + TimeSpan.FromHours(1) : null);
+        TimeSpan? grace = null;
+
+        await Wait.ForAsync(election.RunWhileLeaderAsync((_, _) => Task.FromResult(grace = PeriodWork.Current!.Grace)));
+
+        Assert.That(grace, Is.EqualTo(TimeSpan.FromSeconds(seconds)));
+    }
+
     // token: 1000 in corosync.conf leaves half a second.
     [Test]
     public async Task Default_grace_fits_a_short_term()
