@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
@@ -17,7 +18,7 @@ internal static class AllocationPeer
 
     // delay: how late the answer is.
     [SuppressMessage("Reliability", "CA2012", Justification = "Each is awaited once, when all have begun.")]
-    public static async Task<int> RunAsync(int callers, int calls, TimeSpan delay, bool cancellable)
+    public static int Run(int callers, int calls, TimeSpan delay, bool cancellable)
     {
         using RawDaemon daemon = new();
         QuorumConnectionOptions options = new()
@@ -26,8 +27,8 @@ internal static class AllocationPeer
             ConnectTimeout = Wait.Bound,
             RequestTimeout = Wait.Bound,
         };
-        (QuorumConnection connected, RawPeer peer) = await daemon.ConnectAsync(
-            () => QuorumConnection.ConnectAsync(options), static peer => peer.AcceptSharedMemory().AnswerType());
+        (QuorumConnection connected, RawPeer peer) = daemon.Connect(
+            () => QuorumConnection.Connect(options), static peer => peer.AcceptSharedMemory().AnswerType());
         using RawAnswerer answerer = new RawAnswerer(peer) { NeedsPermit = true }.Start();
         using QuorumConnection connection = connected;
         using CancellationTokenSource source = new();
@@ -47,13 +48,7 @@ internal static class AllocationPeer
                 Quiet.For(delay);
                 foreach (ValueTask<bool> answer in pending)
                 {
-                    if (answer.IsCompleted)
-                    {
-                        throw new InvalidOperationException("The call has completed before it was answered.");
-                    }
-
-                    answerer.Permit();
-                    _ = await answer;
+                    Answer(answerer, AwaitAsync(answer));
                 }
             }
 
@@ -62,5 +57,25 @@ internal static class AllocationPeer
 
         Console.WriteLine($"{least} bytes");
         return 0;
+    }
+
+    // The await begins before the answer is permitted, so it always waits. The builder reuses this method's object.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private static async ValueTask AwaitAsync(ValueTask<bool> answer) => _ = await answer;
+
+    private static void Answer(RawAnswerer answerer, ValueTask call)
+    {
+        if (call.IsCompleted)
+        {
+            throw new InvalidOperationException("The call has completed before it was answered.");
+        }
+
+        answerer.Permit();
+        while (!call.IsCompleted)
+        {
+            Thread.Sleep(1);
+        }
+
+        call.GetAwaiter().GetResult();
     }
 }

@@ -16,10 +16,10 @@ public sealed class WaitingAllocationTests
     public Task GetQuorateAsync_of_eight_callers_that_wait_on_a_connection_allocates_nothing() =>
         AssertNothingAsync(callers: 8);
 
-    // So late that no thread waits for the answer any more, but a timer.
+    // A thread of the pool waits for about 50 ms. After that, a timer looks for the answer.
     [Test]
     public Task GetQuorateAsync_whose_answer_is_late_allocates_nothing() =>
-        AssertNothingAsync(calls: 3, delayMilliseconds: 40);
+        AssertNothingAsync(calls: 2, delayMilliseconds: 250);
 
     private static async Task AssertNothingAsync(
         int callers = 1, int calls = 10, int delayMilliseconds = 0, bool cancellable = false)
