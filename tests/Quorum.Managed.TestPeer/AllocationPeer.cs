@@ -16,6 +16,9 @@ internal static class AllocationPeer
     private const int Rounds = 30;
     private static readonly TimeSpan Time = TimeSpan.FromMinutes(1);
 
+    // A lambda that captured the call would allocate.
+    private static ValueTask _call;
+
     // delay: how late the answer is.
     [SuppressMessage("Reliability", "CA2012", Justification = "Each is awaited once, when all have begun.")]
     public static int Run(int callers, int calls, TimeSpan delay, bool cancellable)
@@ -71,11 +74,8 @@ internal static class AllocationPeer
         }
 
         answerer.Permit();
-        while (!call.IsCompleted)
-        {
-            Thread.Sleep(1);
-        }
-
+        _call = call;
+        Wait.Until(static () => _call.IsCompleted, "the answer");
         call.GetAwaiter().GetResult();
     }
 }

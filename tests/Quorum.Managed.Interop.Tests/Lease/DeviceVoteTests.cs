@@ -27,7 +27,8 @@ public sealed class DeviceVoteTests : CorosyncFixture
         {
             await lease.ExpectAsync(
                 node,
-                static said => said is { State: QuorumState.Unknown, UnknownReason: QuorumUnknownReason.AwaitingDevice },
+                static said =>
+                    said is { State: QuorumState.Unknown, UnknownReason: QuorumUnknownReason.AwaitingDevice },
                 "waiting for the device");
         }
 

@@ -18,7 +18,8 @@ internal readonly record struct YesSpan(long From, long To, RingId? Ring, NodeLi
     public TimeSpan Conflict(int node, YesSpan other, int otherNode) =>
         Ring!.Value.Sequence > other.Ring!.Value.Sequence ? other.Conflict(otherNode, this, node)
         : !other.Has(node) ? Overlap(other) ?? TimeSpan.Zero
-        : !Has(otherNode) ? other.Within(From, SteadyTo) ?? Within(other.From + LongestChange, other.To) ?? TimeSpan.Zero
+        : !Has(otherNode)
+            ? other.Within(From, SteadyTo) ?? Within(other.From + LongestChange, other.To) ?? TimeSpan.Zero
         : TimeSpan.Zero;
 
     public bool Has(int node) => Members.Any(member => member.Value == (uint)node);
