@@ -162,7 +162,7 @@ def state(name, *expected, at=1):
     print(f"== {name}")
     for words, code, *patterns in expected:
         run = quorum(at, words)
-        text = re.sub(r"\A(?:.{12} .*\n)*?(?:node \d .*\n)+", "", run.stdout) + run.stderr
+        text = re.sub(r"\A(?:.{12} .*\n)*?(?:node \d .*\n)+settings .*\n", "", run.stdout) + run.stderr
         print(f"$ quorum {words}  # {run.returncode}\n{text}", end="")
         found += [f"'{words}' ends with {run.returncode}, not {code}"] * (run.returncode != code)
         found += [f"'{words}' does not say {pattern!r}" for pattern in patterns if not re.search(pattern, text)]
