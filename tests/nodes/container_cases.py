@@ -328,3 +328,28 @@ def test_container_below_exec_gets_one_warning_on_each_node(cluster):
     until(container.events, "the container runs in spite of the warning")
     for node in cluster.nodes:
         assert until(lambda: node.journal(unit).count("Docker's client"), f"exec warns on {node}") == 1
+
+
+def test_container_of_a_plain_client_is_healthy_only_while_its_node_is_quorate(cluster):
+    node = cluster.boot()[0]
+    start_engine(node, "docker")
+    node.run("mkdir /root/client; cp /usr/bin/quorum /root/client")
+    check = manual.block(PAGE, "HEALTHCHECK")
+    node.write("/root/client/Dockerfile", f'FROM scratch\nCOPY quorum /\n{check}CMD ["/quorum", "watch"]\n')
+    node.write("/root/client/compose.yaml", manual.block(PAGE, "localhost/client"))
+    node.run("cd /root/client; docker build -t localhost/client .; docker compose up -d")
+
+    def until_health_is(health):
+        node.until(f"docker ps -qf health={health} | grep .")
+
+    until_health_is("healthy")
+    node.machine("cut")
+    until_health_is("unhealthy")
+    node.machine("heal")
+    until_health_is("healthy")
+    # The check ends with 2 then, which Docker's manual reserves.
+    node.run("systemctl stop corosync")
+    node.until("docker inspect -f '{{range .State.Health.Log}}{{.ExitCode}} {{end}}' $(docker ps -q) | grep -w 2")
+    until_health_is("unhealthy")
+    node.run("systemctl start corosync")
+    until_health_is("healthy")
