@@ -38,6 +38,8 @@ internal sealed class Page(PairedContext context)
         ("8 threads: slowest call", "slowest call, 8 threads, one connection (native: a handle each)"),
         ("8 threads beside one busy process: calls a second",
             "throughput, 8 threads beside a busy process, one connection (native: a handle each)"),
+        ("8 threads beside one busy process: slowest call",
+            "slowest call, 8 threads beside a busy process, one connection (native: a handle each)"),
         ("64 threads: calls a second", "throughput, 64 threads, one connection (native: a handle each)"),
         ("64 threads: slowest call", "slowest call, 64 threads, one connection (native: a handle each)"),
     ];
