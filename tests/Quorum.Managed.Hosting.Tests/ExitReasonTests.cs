@@ -86,6 +86,28 @@ public sealed class ExitReasonTests : HostFixture
         Assert.That(Environment.ExitCode, Is.EqualTo(isPlanned ? 0 : 1));
     }
 
+    [Test]
+    public async Task Overdue_work_that_still_runs_fails_if_the_term_is_lost_during_a_planned_stop()
+    {
+        TaskCompletionSource batch = new();
+        await using Job job = new(leads: true, Time, _ => batch.Task);
+        using IHost host = Build(builder => builder.Services.AddSingleton<IHostedService>(job.Service));
+        await host.StartAsync();
+        await job.BeginAsync();
+        Task stopping = job.Service.StopAsync(CancellationToken.None);
+        await Wait.UntilAsync(() => Time.IsArmed(Grace, Grace), "the grace");
+        Time.Advance(Grace);
+        await Wait.ForAsync(job.IsOverdue.Task);
+        job.Election.Follow();
+
+        job.MayHear.SetResult();
+        await Wait.ForAsync(stopping);
+        batch.SetResult();
+        await Assert.ThatAsync(() => Wait.ForAsync(job.Service.ExecuteTask!), Throws.TypeOf<TimeoutException>());
+        Assert.That(job.Errors, Is.EqualTo(["CancelledWorkGoesOn"]));
+        Assert.That(Environment.ExitCode, Is.EqualTo(1));
+    }
+
     // Nobody awaits a service that the program has started, so no host logs its exception.
     [Test]
     public async Task Failure_of_a_service_without_a_host_is_logged([Values] bool leads)
