@@ -20,7 +20,7 @@ public sealed class BlockedStateFileTests : SimulatedFixture
             await UntilItSaysNotAsync();
         }
 
-        Assert.That(gateway.Process.Error, Does.Not.Contain("state file"));
+        Assert.That(LinesAboutTheFile(gateway), Is.Empty);
     }
 
     // Nobody can write there, not even root.
@@ -37,10 +37,15 @@ public sealed class BlockedStateFileTests : SimulatedFixture
     {
         await gateway.UntilLoggedAsync("cannot be written");
         await Wait.ForAsync(gateway.EventsAsync(), static each => each.Name == "heartbeat", "a heartbeat");
-        string[] lines = [.. gateway.Process.Error.Split('\n').Where(
-            static line => line.Contains("state file", StringComparison.Ordinal))];
-        Assert.That(lines, Has.Length.EqualTo(1), gateway.Process.Error);
+        Assert.That(LinesAboutTheFile(gateway), Has.Length.EqualTo(1), gateway.Process.Error);
     }
+
+    // The gateway replaces a keeper that a busy machine delays, and logs that whatever the file's condition is.
+    private static string[] LinesAboutTheFile(GatewayProcess gateway) =>
+    [
+        .. gateway.Process.Error.Split('\n').Where(static line => line.Contains("state file", StringComparison.Ordinal)
+            && !line.Contains("was killed or hangs. Another one is started", StringComparison.Ordinal)),
+    ];
 
     private Task UntilItSaysNotAsync() => Wait.UntilAsync(
         () => System.IO.File.Exists(File) && System.IO.File.ReadAllText(File) == "1\n", "not");
