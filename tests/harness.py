@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-FORMER = 'ca57a3e7'  # 0.9.6, the previous release
+FORMER = '5f6df7db'  # 0.9.7, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
