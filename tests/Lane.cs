@@ -17,6 +17,9 @@ internal static class Lane
     /// <summary>Takes too long for CI, so another suite runs it.</summary>
     public const string Rare = nameof(Rare);
 
+    /// <summary>Needs another system than Linux, or assemblies that believe so.</summary>
+    public const string OffLinux = nameof(OffLinux);
+
     // Parts of Interop.Tests that run side by side, each in a process of its own.
 
     /// <summary>The monitor and its lease at corosync's own timing.</summary>

@@ -8,7 +8,8 @@ namespace Quorum.Managed;
 public sealed class LaneTests
 {
     // With any other setting, a lane only repeats tests in other surroundings.
-    private static readonly string[] Ordinary = ["-", "static", "gateway", "libquorum", "mutants", "musl", "alone"];
+    private static readonly string[] Ordinary =
+        ["-", "static", "gateway", "libquorum", "mutants", "musl", "disguised", "alone"];
 
     private static readonly string Folder = Path.GetFullPath("../../../..", AppContext.BaseDirectory);
 

@@ -63,6 +63,7 @@ if [[ $1 == all ]]; then
     need haproxy haproxy
     need curl curl
     need chromium chromium
+    need /usr/lib/wine/wine64 wine64
     need lintian lintian
     need rpmlint rpmlint
     need systemd-nspawn systemd-container

@@ -118,7 +118,7 @@ run_suite() { # SUITE LANE..
 # Changes the environment, so it runs in a job.
 run_lane() { # LANE
     local mark=QUORUM_TEST_LANE=$$/${1/\//-} log=$results/$1.log tests=${words[$1]} setting command problem=''
-    local place=()
+    local place=() folder=bin/Release/net10.0
     # Scripts write files for other users, and into images.
     umask 022
     for setting in ${with[$1]}; do
@@ -130,6 +130,11 @@ run_lane() { # LANE
         gateway) export QUORUM_TEST_GATEWAY=$PWD/artifacts/gateway/quorum-gateway ;;
         libquorum) export QUORUM_TEST_LIBQUORUM=$PWD/artifacts/libquorum/libquorum.so.5 ;;
         private) place=(tests/private.sh) ;;
+        disguised)
+            folder=bin/Disguised/net10.0
+            tests/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net10.0,"$folder"} >"$log" 2>&1 ||
+                { record "$1" "lacks its assemblies: see $log"; return; }
+            ;;
         socket) export QUORUM_TEST_IPC=socket ;;
         musl) export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/versions/musl-cc.sh} ;;
         *)
@@ -150,7 +155,7 @@ run_lane() { # LANE
         tests=$(sed -E 's/(!?)(\w+)/Category\1=\2/g; s/\S*\|\S*/(&)/g; s/ +/\&/g' <<<"$tests")
         command=("${thrifty[@]}" DOTNET_TC_CallCountingDelayMs=3000 "${place[@]}"
             dotnet test --logger 'console;verbosity=detailed'
-            "tests/$name/bin/Release/net10.0/$name.dll" ${tests:+--filter "$tests"})
+            "tests/$name/$folder/$name.dll" ${tests:+--filter "$tests"})
     fi
     SECONDS=0
     limited "$mark" tests/own-shm.sh env "${command[@]}" >"$log" 2>&1 || problem="ended with exit code $?: see $log"

@@ -11,6 +11,10 @@
 # artifacts/tests keeps LANE.log and LANE.result of each lane, even if the run is interrupted.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
+[[ $(uname) == Linux ]] || {
+    echo "tests: this script needs Linux. On this system, run: dotnet test tests/Quorum.Managed.Desktop.Tests" >&2
+    exit 2
+}
 # shellcheck source=tests/lanes.sh
 . tests/lanes.sh
 

@@ -2,6 +2,13 @@ using Quorum.Managed;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 
+if (!OperatingSystem.IsLinux())
+{
+    await Console.Error.WriteLineAsync(
+        "This sample needs Linux. Run it in WSL 2 or on a Linux machine: docs/compatibility.md#windows-and-macos.");
+    return 1;
+}
+
 // Node 1 of three, simulated in this process. It speaks the same protocol as corosync, over real shared memory.
 await using QuorumSimulator simulator = QuorumSimulator.Start();
 QuorumConnectionOptions options = new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) };
@@ -18,6 +25,7 @@ await PrintUntilAsync(quorate: false);
 Console.WriteLine("The network is repaired.");
 simulator.Cluster.Heal();
 await PrintUntilAsync(quorate: true);
+return 0;
 
 async Task PrintUntilAsync(bool quorate)
 {

@@ -1,52 +1,29 @@
 using NUnit.Framework;
-using Quorum.Managed;
 using Quorum.Managed.Testing;
 
 namespace Samples.TestProject;
 
 public sealed class JournalTests
 {
-    // A simulated cluster of three nodes, over the real wire, with a journal on two of them. No corosync is needed.
+    // The test says when the node is quorate. A fake also works on Windows and macOS.
     [Test]
-    public async Task Only_the_side_with_quorum_writes()
+    public async Task Journal_writes_only_while_quorate()
     {
-        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
-        await using QuorumMonitor aloneMonitor = Watch(nodes[1]);
-        await using QuorumMonitor togetherMonitor = Watch(nodes[2]);
-        Journal alone = new(aloneMonitor);
-        Journal together = new(togetherMonitor);
+        using FakeQuorumMonitor monitor = new();
+        Journal journal = new(monitor);
         using CancellationTokenSource stop = new();
-        Task[] running = [alone.RunAsync(stop.Token), together.RunAsync(stop.Token)];
-        await UntilAsync(() => alone.Count > 0 && together.Count > 0);
+        Task running = journal.RunAsync(stop.Token);
 
-        nodes.Cluster.Partition([1], [2, 3]);
-        await UntilAsync(() => !alone.IsWriting);
-        // Wait until the other side has written ten times. In that time, a journal that had not stopped would write
-        // about as often.
-        int written = alone.Count;
-        int before = together.Count;
-        await UntilAsync(() => together.Count >= before + 10);
-        Assert.That(alone.Count, Is.EqualTo(written));
+        monitor.SetQuorate([1, 2, 3]);
+        Assert.That(() => journal.Count, Is.Positive.After(30_000, 10));
 
-        nodes.Cluster.Heal();
-        await UntilAsync(() => alone.Count > written);
+        monitor.SetInquorate([1]);
+        Assert.That(() => journal.IsWriting, Is.False.After(30_000, 10));
+
+        int written = journal.Count;
+        monitor.SetQuorate([1, 2, 3]);
+        Assert.That(() => journal.Count, Is.GreaterThan(written).After(30_000, 10));
         await stop.CancelAsync();
-        await Assert.ThatAsync(() => Task.WhenAll(running), Throws.InstanceOf<OperationCanceledException>());
-    }
-
-    private static QuorumMonitor Watch(QuorumSimulator node)
-    {
-        QuorumMonitor monitor = new(new() { Connection = new() { Endpoint = QuorumEndpoint.Parse(node.Endpoint) } });
-        monitor.Start();
-        return monitor;
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        while (!condition())
-        {
-            await Task.Delay(5, limit.Token);
-        }
+        await Assert.ThatAsync(() => running, Throws.InstanceOf<OperationCanceledException>());
     }
 }

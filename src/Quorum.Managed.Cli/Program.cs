@@ -1,5 +1,11 @@
 using Quorum.Managed.Cli;
 
+if (!OperatingSystem.IsLinux())
+{
+    await Console.Error.WriteLineAsync("quorum: " + UsageProblem.NotLinux);
+    return ExitCodes.Unknown;
+}
+
 SelfStart.Run(args);
 if (args is [GuardProcess.Verb, ..])
 {

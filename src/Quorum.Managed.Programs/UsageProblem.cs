@@ -2,9 +2,12 @@ using System.CommandLine;
 
 namespace Quorum.Managed.Programs;
 
-// What is wrong with a command line, in one sentence.
+// What is wrong with the way in which a program was started, in one line.
 internal static class UsageProblem
 {
+    public const string NotLinux =
+        "This program needs Linux. Run it in WSL 2 or on a Linux machine: docs/compatibility.md#windows-and-macos.";
+
     public static string Of(ParseResult result)
     {
         Command command = result.CommandResult.Command;

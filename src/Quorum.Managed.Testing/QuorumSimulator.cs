@@ -71,8 +71,7 @@ public sealed class QuorumSimulator : IAsyncDisposable
     {
         if (!OperatingSystem.IsLinux())
         {
-            throw new PlatformNotSupportedException(
-                "The simulator needs Linux: abstract sockets, /dev/shm and futexes.");
+            throw new PlatformNotSupportedException($"The simulator needs Linux. {ConnectErrors.UseLinuxOrFakes}");
         }
 
         options ??= new QuorumSimulatorOptions();

@@ -190,11 +190,15 @@ public sealed record QuorumEndpoint
         {
             value = value[..^WireLimits.ServiceName.Length] + service;
         }
+        else if (address.IsPath)
+        {
+            // Not System.IO.Path, which follows Windows's rules on a developer's machine.
+            string[] directories = value[..value.LastIndexOf('/')].Split('/', StringSplitOptions.RemoveEmptyEntries);
+            value = "/" + string.Join('/', [.. directories, service]);
+        }
         else
         {
-            value = address.IsPath
-                ? System.IO.Path.Combine(System.IO.Path.GetDirectoryName(value)!, service)
-                : value + "-" + service;
+            value += "-" + service;
         }
 
         return address.IsPath ? IpcAddress.Path(value) : IpcAddress.Abstract(value);

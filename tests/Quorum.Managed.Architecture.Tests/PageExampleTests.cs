@@ -61,8 +61,9 @@ public sealed partial class PageExampleTests
     public async Task Tests_of_the_package_readme_pass_with_the_service_that_it_links_to()
     {
         string project = await CreateProjectAsync("nunit", ["Quorum.Managed.Testing"]);
-        string tests = BlocksOf("src/Quorum.Managed.Testing/README.md").Single();
-        await AssertPassAsync(project, [tests, .. BlocksOf(TestingGuide, "#Service")], tests.AsSpan().Count("[Test]"));
+        string[] files = [.. BlocksOf("src/Quorum.Managed.Testing/README.md")];
+        await File.WriteAllTextAsync(Path.Combine(project, "PartitionTests.cs"), files[1]);
+        await AssertPassAsync(project, [files[0], .. BlocksOf(TestingGuide, "#Service")], files.Length);
     }
 
     private static async Task AssertPassAsync(string project, string[] code, int count)

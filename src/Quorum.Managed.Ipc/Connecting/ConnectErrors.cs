@@ -11,6 +11,10 @@ namespace Quorum.Managed.Ipc;
 // says what to do. docs/errors.md has the table.
 internal static class ConnectErrors
 {
+    public const string UseLinuxOrFakes =
+        "Run it in WSL 2 or on a Linux machine, or use the fakes of Quorum.Managed.Testing: "
+        + "docs/compatibility.md#windows-and-macos.";
+
     private const string IsCorosyncRunning = "Is corosync running on this node (systemctl status corosync)?";
 
     // As soon as that file exists, no native program reaches a corosync that was started without it, and Pacemaker's
@@ -259,6 +263,12 @@ internal static class ConnectErrors
         Errno.ENOTSUP,
         $"The daemon at {address} offers connections of the type {NameOf(type)}, which are not supported.",
         "Set qb_ipc_type: shm (or socket) in the section system of corosync.conf.");
+
+    public static IpcException NotLinux() => new(
+        IpcStage.Connect,
+        Errno.ENOTSUP,
+        "This process does not run on Linux, so it cannot reach corosync or the simulator.",
+        UseLinuxOrFakes);
 
     public static IpcException UnsupportedProcessor(Architecture processor) => new(
         IpcStage.Connect,

@@ -26,7 +26,7 @@ internal sealed class SetupSocket : IDisposable
     // Connects. Returns null while the daemon's backlog is full.
     public static SetupSocket? TryConnect(IpcAddress address)
     {
-        // On an unknown processor this throws, before the first call of the kernel.
+        // On another system or an unknown processor this throws, before the first call of the kernel.
         int passCredentials = KernelNumbers.Current.PassCredentials;
         UnixSocket? socket = null;
         try

@@ -7,7 +7,9 @@ namespace Quorum.Managed.Ipc.Interop;
 internal readonly record struct KernelNumbers(
     int Futex, int Statx, int PassCredentials, int PeerCredentials, int OpenDirectory, int OpenNoFollow)
 {
-    public static KernelNumbers Current => Of(RuntimeInformation.ProcessArchitecture);
+    // Read it before the first call of libc. macOS has a libc too, in which Linux's numbers mean something else.
+    public static KernelNumbers Current =>
+        OperatingSystem.IsLinux() ? Of(RuntimeInformation.ProcessArchitecture) : throw ConnectErrors.NotLinux();
 
     // Never guesses, because a call with a wrong number can succeed and mean something else. With the wrong socket
     // option, for example, every listener seems to belong to root.

@@ -138,8 +138,9 @@ internal static unsafe class BootClock
     private const int Monotonic = 1;
     private const int BootTime = 7;
 
-    // In nanoseconds. Null if the clock cannot be read.
-    public static long? Read() => Read(BootTime);
+    // In nanoseconds. Null if the clock cannot be read, as on Windows and macOS, where the fakes get here. The check
+    // cannot be in Read(int), because the runtime looks for libc as soon as it compiles that method.
+    public static long? Read() => OperatingSystem.IsLinux() ? Read(BootTime) : null;
 
     // How long the machine has been suspended since it started, in nanoseconds, and never too much: CLOCK_BOOTTIME is
     // read first. Stopwatch is not used for the other clock, because a later .NET may count suspensions as well.
