@@ -134,6 +134,7 @@ public sealed partial class LayerTests
         IEnumerable<string> uses =
             from path in Repository.Sources($"src/{Client}/Connections")
                 .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnection.cs"))
+                .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnectionOptions.cs"))
             from word in CommentOrWord().Matches(File.ReadAllText(path))
             where types.Contains(word.Value)
             select $"{Path.GetFileName(path)} names {word.Value}";

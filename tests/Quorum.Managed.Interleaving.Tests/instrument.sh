@@ -8,7 +8,7 @@ set -euo pipefail
 target=${1%/} with_mutants=${2-}
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs
-    "$src"/Quorum.Managed.Ipc/Requests/{RequestQueue,Turn,Uninterrupted}.cs
+    "$src"/Quorum.Managed.Ipc/Requests/{RequestPool,RequestQueue,Turn,Uninterrupted}.cs
     Scenarios/{Crowd,Request,Turn}Scenarios.cs)
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs

@@ -181,17 +181,3 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
         public override void Post(SendOrPostCallback d, object? state) => RenewalThread.Post(() => d(state));
     }
 }
-
-// The unused request objects of one type, with their memory, shared by all connections of the process.
-internal static class RequestPool<T>
-    where T : PendingRequest, new()
-{
-    // How many callers can wait at the same time before a call allocates memory.
-    private const int MostKept = 64;
-
-    private static readonly DefaultObjectPool<T> Pool = new(new DefaultPooledObjectPolicy<T>(), MostKept);
-
-    public static T Get() => Pool.Get();
-
-    public static void Return(T request) => Pool.Return(request);
-}
