@@ -2,8 +2,9 @@
 # Measures this library beside libquorum, on real daemons in private namespaces. Writes
 # artifacts/benchmarks/RESULTS.md and the figures of each pair. docs/benchmarks.md says what they mean.
 # Needs root, corosync and its libraries (tests/run.sh installs them), and a machine that does nothing else.
+# Never run it on a node of a cluster: it keeps all processors busy, and starts daemons with real-time priority.
 #
-#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 17 minutes; --quick: fewer pairs
+#   benchmarks/run.sh [--quick] [--only TEXT] [--out DIRECTORY]   some 19 minutes; --quick: fewer pairs
 #   benchmarks/run.sh --page [--only TEXT]                        renews the pages' tables whose rows it has measured
 #   benchmarks/run.sh build                                       only builds what the whole run needs
 #   benchmarks/run.sh micro [arguments of BenchmarkDotNet]        the micro-benchmarks

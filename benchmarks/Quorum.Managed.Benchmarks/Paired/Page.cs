@@ -9,6 +9,7 @@ internal sealed class Page(PairedContext context)
 {
     public const string Location = "docs/benchmarks.md";
     private const string Appendix = "benchmarks/README.md";
+    private const string ThreadsTable = "callers";
 
     // What a user of the client cares about. The report begins with these rows too.
     public static IReadOnlyList<(string Label, string Title)> First => [.. Loop, .. Client, .. Threads];
@@ -32,17 +33,8 @@ internal sealed class Page(PairedContext context)
         ("waiting events read a second", "event drain, all in the ring"),
     ];
 
-    private static (string Label, string Title)[] Threads =>
-    [
-        ("8 threads: calls a second", "throughput, 8 threads, one connection (native: a handle each)"),
-        ("8 threads: slowest call", "slowest call, 8 threads, one connection (native: a handle each)"),
-        ("8 threads beside one busy process: calls a second",
-            "throughput, 8 threads beside a busy process, one connection (native: a handle each)"),
-        ("8 threads beside one busy process: slowest call",
-            "slowest call, 8 threads beside a busy process, one connection (native: a handle each)"),
-        ("64 threads: calls a second", "throughput, 64 threads, one connection (native: a handle each)"),
-        ("64 threads: slowest call", "slowest call, 64 threads, one connection (native: a handle each)"),
-    ];
+    // CallersTable arranges these rows in columns.
+    private static (string Label, string Title)[] Threads => [.. CallersTable.Titles.Select(title => (title, title))];
 
     private static (string Label, string Title)[] More =>
     [
@@ -86,7 +78,8 @@ internal sealed class Page(PairedContext context)
     private (string File, string Name, (string Label, string Title)[] Rows)[] Tables =>
     [
         (Location, "loop", Loop),
-        (Location, "callers", [.. Threads, .. BacklogMeasure.Titles(context.Plan)]),
+        (Location, ThreadsTable, Threads),
+        (Location, "backlog", [.. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),
         (Appendix, "loss", [.. LossMeasure.Titles]),
@@ -136,7 +129,8 @@ internal sealed class Page(PairedContext context)
 
                 if (rows.All(row => Find(row.Title) is not null))
                 {
-                    page = $"{before}{start}\n\n{Table(rows)}\n{machine.Sentence}\n\n<!-- end -->{after}";
+                    string table = name == ThreadsTable ? CallersTable.Text(title => Find(title)!) : Table(rows);
+                    page = $"{before}{start}\n\n{table}\n{machine.Sentence}\n\n<!-- end -->{after}";
                     renewed.Add(name);
                 }
             }

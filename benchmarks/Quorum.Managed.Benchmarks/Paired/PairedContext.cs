@@ -1,3 +1,4 @@
+using Quorum.Managed.Benchmarks.Support;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Paired;
@@ -22,6 +23,20 @@ internal sealed class PairedContext(Plan plan)
         Series series = new(Measure, title, unit, goal);
         _series.Add(series);
         return series;
+    }
+
+    // Null if the daemon has not got this priority, as in a container. No row may then claim it.
+    public async Task<CorosyncNode?> GetDaemonAsync(DaemonPriority priority)
+    {
+        CorosyncNode node = (await BenchCluster.GetClusterAsync(realTime: priority == DaemonPriority.RealTime)).Node(1);
+        if (priority.WhyNot(node.Pid) is { } reason)
+        {
+            Progress.Say($"skipped: {reason}");
+            Skip(reason);
+            return null;
+        }
+
+        return node;
     }
 
     public void Skip(string reason) => _skipped.Add($"{Measure}: {reason}");

@@ -39,6 +39,21 @@ internal static class Report
         string InUnit(double value) => Amount(value, series.Unit);
     }
 
+    public static string RatioWithRange(Series series) =>
+        Ratio(Statistics.Median(series.Ratios)) + RangeIfScattered([.. series.Ratios], Ratio);
+
+    // In the largest unit that leaves a digit before the point. A rate has its unit in the row's words.
+    public static string Amount(double value, string unit) => (value, unit) switch
+    {
+        (double.NaN, _) => "",
+        ( >= 1000, "us") => Amount(value / 1000, "ms"),
+        ( >= 1000, "ms") => Amount(value / 1000, "s"),
+        ( >= 1000, "B") => Amount(value / 1000, "KB"),
+        ( >= 1000, "KB") => Amount(value / 1000, "MB"),
+        (_, "" or [.., '/', 's']) => Number(value),
+        _ => $"{Number(value)} {unit}",
+    };
+
     // The cells for native, managed and their ratio.
     private static string Figures(Series series) =>
         $"{Amount(series.Native, series.Unit)} | {Amount(series.Managed, series.Unit)} | "
@@ -115,18 +130,6 @@ internal static class Report
             }
         }
     }
-
-    // In the largest unit that leaves a digit before the point. A rate has its unit in the row's words.
-    private static string Amount(double value, string unit) => (value, unit) switch
-    {
-        (double.NaN, _) => "",
-        ( >= 1000, "us") => Amount(value / 1000, "ms"),
-        ( >= 1000, "ms") => Amount(value / 1000, "s"),
-        ( >= 1000, "B") => Amount(value / 1000, "KB"),
-        ( >= 1000, "KB") => Amount(value / 1000, "MB"),
-        (_, "" or [.., '/', 's']) => Number(value),
-        _ => $"{Number(value)} {unit}",
-    };
 
     private static string Ratio(double value) =>
         double.IsNaN(value) ? "" : value.ToString("0.00", CultureInfo.InvariantCulture);

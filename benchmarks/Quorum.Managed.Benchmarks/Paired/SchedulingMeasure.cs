@@ -39,35 +39,28 @@ internal static class SchedulingMeasure
         }
 
         const int Threads = 8;
-        string title = $"{Threads} threads beside a busy process, one connection (native: a handle each)";
-        Series throughput = context.Add($"throughput, {title}", "calls/s", Goal.None);
-        Series slowest = context.Add($"slowest call, {title}", "ms", Goal.None);
-        CorosyncNode node = await BenchCluster.GetAsync();
-        await using NodeProcess busy = StartBusyProcess(node, first, second);
         Plan plan = context.Plan;
         int warmUp = (int)plan.WarmUpTime.TotalMilliseconds;
         int time = (int)plan.ThreadTime.TotalMilliseconds;
-        string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
-        await RunPinnedAsync(node, [first, second], child, throughput, slowest);
+        foreach (DaemonPriority priority in DaemonPriority.All)
+        {
+            if (await context.GetDaemonAsync(priority) is { } node)
+            {
+                string situation = CallersTable.Situation(priority, Threads, isBusy: true);
+                Series[] series = ThreadsMeasure.AddSeries(context, situation, Goal.None, Goal.None);
+                await using NodeProcess busy = StartBusyProcess(node, first, second);
+                string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
+                await RunPinnedAsync(node, [first, second], child, series);
+            }
+        }
     }
 
     // corosync's default. The kernel wakes such a process where it ran last, even if the client runs there now.
     public static async Task WithRealTimeDaemonAsync(PairedContext context)
     {
-        CorosyncNode node = await BenchCluster.GetAsync();
-        if (await node.RunAsync("chrt", "--rr", "-p", "99", Text(node.Pid)) is { ExitCode: not 0 } refused)
-        {
-            context.Skip(refused.Error.Trim());
-            return;
-        }
-
-        try
+        if (await context.GetDaemonAsync(DaemonPriority.RealTime) is { } node)
         {
             await CompareAsync(context, node, "real-time daemon", Goal.AsFast, Machine.AllowedProcessors());
-        }
-        finally
-        {
-            await RunAsync(node, "chrt", "--other", "-p", "0", Text(node.Pid));
         }
     }
 
@@ -81,13 +74,12 @@ internal static class SchedulingMeasure
         Plan plan = context.Plan;
         int warmUp = (int)plan.WarmUpTime.TotalMilliseconds * (processors.Length == 1 ? 3 : 1);
         string[] child = ChildCommands.Command("round-trip", plan.LoopPairs, warmUp, plan.LoopCalls, node.Pid);
-        await RunPinnedAsync(node, processors, child, p50, p99);
+        await RunPinnedAsync(node, processors, child, [p50, p99]);
     }
 
     // The client needs its own process, because the runtime counts the processors only when a process starts. Each line
-    // that the child prints has a pair for each of the two series.
-    private static async Task RunPinnedAsync(
-        CorosyncNode node, int[] processors, string[] child, Series first, Series second)
+    // that the child prints has a pair for each series.
+    private static async Task RunPinnedAsync(CorosyncNode node, int[] processors, string[] child, Series[] series)
     {
         await PinAsync(node, processors);
         try
@@ -97,8 +89,10 @@ internal static class SchedulingMeasure
             {
                 double[] figures =
                     [.. line.Split(' ').Select(figure => double.Parse(figure, CultureInfo.InvariantCulture))];
-                first.Add(figures[0], figures[1]);
-                second.Add(figures[2], figures[3]);
+                for (int i = 0; i < series.Length; i++)
+                {
+                    series[i].Add(figures[2 * i], figures[(2 * i) + 1]);
+                }
             }
         }
         finally

@@ -9,7 +9,7 @@ internal static class BenchCluster
 {
     // Short, because exec waits for proof that the token is going round.
     private static readonly TimeSpan Token = TimeSpan.FromSeconds(1);
-    private static readonly Dictionary<(ClusterIpc Ipc, bool Device), CorosyncCluster> Running = [];
+    private static readonly Dictionary<(ClusterIpc Ipc, bool Device, bool RealTime), CorosyncCluster> Running = [];
     private static readonly Lazy<string?> NoSocket = new(FindWhyNoSocket);
 
     // Whether a daemon may serve several measures.
@@ -27,10 +27,11 @@ internal static class BenchCluster
     public static async Task<CorosyncNode> GetAsync(ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false) =>
         (await GetClusterAsync(ipc, device)).Node(1);
 
+    // Unlike corosync's own default, ours is normal priority, as in the tables of other machines.
     public static async Task<CorosyncCluster> GetClusterAsync(
-        ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false)
+        ClusterIpc ipc = ClusterIpc.SharedMemory, bool device = false, bool realTime = false)
     {
-        if (Running.TryGetValue((ipc, device), out CorosyncCluster? cluster))
+        if (Running.TryGetValue((ipc, device, realTime), out CorosyncCluster? cluster))
         {
             if (IsShared)
             {
@@ -45,10 +46,9 @@ internal static class BenchCluster
             await DisposeAllAsync();
         }
 
-        // Without priority, as in the tables of other machines.
         cluster = await CorosyncCluster.StartAsync(
-            new() { Ipc = ipc, QuorumDevice = device, Token = Token, Realtime = false });
-        Running.Add((ipc, device), cluster);
+            new() { Ipc = ipc, QuorumDevice = device, Token = Token, Realtime = realTime });
+        Running.Add((ipc, device, realTime), cluster);
         return cluster;
     }
 

@@ -32,6 +32,9 @@ internal static class ProcessFigures
     public static long Sleeps(int pid) => Directory.EnumerateDirectories(Path(pid, "task"))
         .Sum(static task => Field(System.IO.Path.Combine(task, "status"), "voluntary_ctxt_switches:"));
 
+    // Of the main thread, on which corosync answers.
+    public static (int Policy, int Nice) Scheduling(int pid) => ((int)Stat(pid, 41), (int)Stat(pid, 19));
+
     public static long ResidentBytes(int pid) => Field(Path(pid, "status"), "VmRSS:") * 1024;
 
     // Resident memory that no file backs: heaps, stacks, and pages of data that were written.
@@ -79,14 +82,16 @@ internal static class ProcessFigures
         }
     }
 
-    private static TimeSpan CpuInTicks(int pid)
+    private static TimeSpan CpuInTicks(int pid) =>
+        TimeSpan.FromSeconds((Stat(pid, 14) + Stat(pid, 15)) / TicksPerSecond);
+
+    // A field of /proc/PID/stat, by its number in proc(5).
+    private static long Stat(int pid, int field)
     {
         // The second field, the name, may contain anything. The others are counted from its closing parenthesis.
         string text = File.ReadAllText(Path(pid, "stat"));
         string[] fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
-        double user = double.Parse(fields[11], CultureInfo.InvariantCulture);
-        double system = double.Parse(fields[12], CultureInfo.InvariantCulture);
-        return TimeSpan.FromSeconds((user + system) / TicksPerSecond);
+        return long.Parse(fields[field - 3], CultureInfo.InvariantCulture);
     }
 
     // The number of a line such as "VmRSS:      1234 kB".
