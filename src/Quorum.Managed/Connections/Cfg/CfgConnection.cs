@@ -184,8 +184,8 @@ public sealed class CfgConnection : CorosyncConnection
     /// <param name="allow">Whether corosync may stop. It stops only if all clients agree.</param>
     /// <remarks>
     /// Until all clients have replied, <see cref="TrackStop"/> or the end of this connection withdraws your no. Do not
-    /// reply after <see cref="TrackStop"/>, which has already counted as your yes. A yes then returns without being
-    /// sent, and a no can come too late.
+    /// reply after <see cref="TrackStop"/>, which has already counted as your yes. If you reply yes after it, this
+    /// method sends nothing and returns normally. A no is still sent, but can come too late.
     /// </remarks>
     /// <exception cref="InvalidOperationException">
     /// There is no question to reply to, because none has arrived since the last reply. This reply was not sent: the

@@ -13,8 +13,8 @@ namespace Quorum.Managed;
 public sealed record QuorumCallbacks
 {
     /// <summary>
-    /// Called at the start of tracking and whenever the voting configuration or the quorum status changes. Defaults to
-    /// <see langword="null"/>.
+    /// Called at the start of tracking, when the membership changes, and when this node gains or loses quorum. It is
+    /// not called if only the votes change. Defaults to <see langword="null"/>.
     /// </summary>
     public QuorumChangedCallback? QuorumChanged { get; init; }
 

@@ -19,16 +19,16 @@ public abstract record QuorumNotification
 }
 
 /// <summary>
-/// The quorum state, at the start of tracking and whenever the voting configuration or the quorum status changes (model
-/// V1).
+/// The quorum state, at the start of tracking, when the membership changes, and when this node gains or loses quorum
+/// (model V1). It does not come if only the votes change.
 /// </summary>
 /// <param name="Quorate">Whether this node is in a quorate partition.</param>
 /// <param name="RingId">The membership that this holds for.</param>
 /// <param name="Members">The nodes in it, as the daemon lists them.</param>
 /// <remarks>
-/// It usually follows the <see cref="NodeListChanged"/> of the same ring, but not always. Votes can change without a
-/// change of membership, and a new membership can begin before the quorum of the previous one is known. So compare the
-/// ring ids. Source: quorum_model_initialize(3).
+/// It usually follows the <see cref="NodeListChanged"/> of the same ring, but not always. A node can gain or lose
+/// quorum without a change of membership, and a new membership can begin before the quorum of the previous one is
+/// known. So compare the ring ids. Source: quorum_model_initialize(3), protocol-docs/quorum-messages.md.
 /// </remarks>
 public sealed record QuorumChanged(bool Quorate, RingId RingId, NodeList Members) : QuorumNotification;
 
