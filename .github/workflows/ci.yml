@@ -1,4 +1,4 @@
-# What every change must pass, on both processors. This has never run: see deploy/README.md.
+# What every change must pass, on both processors, and on Windows and macOS. This has never run: see deploy/README.md.
 name: CI
 on:
   push:
@@ -32,3 +32,20 @@ jobs:
         with:
           name: tests-${{ matrix.runner }}
           path: artifacts/tests
+  desktop:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet test tests/Quorum.Managed.Desktop.Tests
+      # The commands of docs/install.md.
+      - run: dotnet new console -o ../service
+      - run: dotnet run --project deploy/AddFeed -- ../service
+      - run: dotnet pack src/Libraries.slnf -c Release -o ../service/quorum-packages

@@ -81,7 +81,8 @@ public sealed class FakeHostTests
     [TestCase("/leader")]
     public async Task Guard_and_health_checks_answer_as_the_fakes_say(string path)
     {
-        _builder.Services.AddHostedService<LeaderService>().AddHealthChecks().AddQuorum().AddLeader("billing", "leader");
+        _builder.Services.AddHostedService<LeaderService>();
+        _builder.Services.AddHealthChecks().AddQuorum().AddLeader("billing", "leader");
         await using WebApplication app = _builder.Build();
         app.MapGet("/guarded", static () => "yes").RequireQuorum();
         app.MapHealthChecks("/quorum", new() { Predicate = static check => check.Name == "quorum" });

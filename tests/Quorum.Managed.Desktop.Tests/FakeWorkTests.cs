@@ -33,7 +33,8 @@ public sealed class FakeWorkTests
     {
         using FakeQuorumMonitor monitor = new();
         TaskCompletionSource expired = new();
-        monitor.Changed += (_, now) => _ = now.UnknownReason == QuorumUnknownReason.LeaseExpired && expired.TrySetResult();
+        monitor.Changed += (_, now) =>
+            _ = now.UnknownReason == QuorumUnknownReason.LeaseExpired && expired.TrySetResult();
         monitor.SetQuorate([1, 2, 3], Short);
         await Wait.ForAsync(expired.Task);
         Assert.That(monitor.QuorumLost.IsCancellationRequested);

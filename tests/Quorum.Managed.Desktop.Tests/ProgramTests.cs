@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Quorum.Managed.Desktop.Tests;
 
-/// <summary>The programs end with one line. They run in this process, so that <see cref="LibcCalls"/> watches them.</summary>
+/// <summary>The programs run in this process, so that <see cref="LibcCalls"/> watches them too.</summary>
 public sealed class ProgramTests : OffLinuxFixture
 {
     [TestCase("quorum", "", 2)]

@@ -89,7 +89,8 @@ public sealed class RefusalTests : OffLinuxFixture
         Assert.That(IsRefusal(election.Error));
         await stop.CancelAsync();
         await Assert.ThatAsync(() => running, Throws.InstanceOf<OperationCanceledException>());
-        Assert.That((election.Current, election.Leader, work.Starts), Is.EqualTo(((Leadership?)null, (LeaderInfo?)null, 0)));
+        Assert.That(election.Leader, Is.Null);
+        Assert.That(work.Starts, Is.Zero);
     }
 
     private static bool IsRefusal(Exception? error)

@@ -4,7 +4,7 @@
 #
 #   tests/desktop/disguise.sh FOLDER COPY
 set -euo pipefail
-[[ $# == 2 && -d $1 ]] || { echo "usage: $0 FOLDER COPY    (the folder of a project that has been built)" >&2; exit 64; }
+[[ $# == 2 && -d $1 ]] || { echo "usage: $0 FOLDER COPY    (FOLDER: the output of Desktop.Tests)" >&2; exit 64; }
 mkdir -p "$2"
 cp -R "$1/." "$2"
 export LC_ALL=C

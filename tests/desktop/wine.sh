@@ -22,6 +22,7 @@ dotnet publish $project -r win-x64 --self-contained -o $folder --artifacts-path 
 # Wine must not offer to download its own .NET, and must not open a debugger after a crash.
 WINEPREFIX=$(mktemp -d)
 export WINEPREFIX WINEDEBUG=-all WINEDLLOVERRIDES=winedbg.exe=d
+export DOTNET_EnableWriteXorExecute=0 # Otherwise the runtime crashes under Wine when it frees a dynamic method.
 unset DISPLAY DOTNET_ROOT
 server=$(compgen -G "${wine%/*}/wineserver*" | tail -n 1)
 trap '"$server" -k || :; "$server" -w; rm -rf "$WINEPREFIX"' EXIT # Only the server of this prefix.
@@ -31,7 +32,7 @@ WINEDLLOVERRIDES=mscoree,mshtml= $wine wineboot --init 2>/dev/null
 passed=0
 for tiered in 1 0; do
     log=$WINEPREFIX/tests.log
-    DOTNET_TieredCompilation=$tiered timeout 15m $wine $folder/${project#*/}.exe --no-ansi --no-progress </dev/null |
+    DOTNET_TieredCompilation=$tiered timeout 15m $wine $folder/${project#*/}.exe --no-ansi --progress off </dev/null |
         tr -d '\r' | tee "$log"
     grep -qx ' *skipped: 0' "$log"
     passed=$((passed + $(sed -n 's/^ *succeeded: //p' "$log")))
