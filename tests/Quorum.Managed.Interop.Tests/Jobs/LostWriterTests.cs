@@ -77,6 +77,24 @@ public sealed class LostWriterTests : JobFixture
         await AssertOnlyWriterAsync(nodes, leader);
     }
 
+    // Tools that write the whole configuration file also write the defaults. The reader must not skip those lines.
+    [Test]
+    public async Task Question_lists_a_chosen_setting_but_no_default_that_is_written_out()
+    {
+        await using JobCluster nodes = await JobCluster.StartAsync();
+        await nodes.Database.CreateAsync();
+        string[] names = [.. RecipePage.Lines("ALTER ROLE billing SET ").Select(static line => line.Split(' ')[4])];
+        foreach (string name in names)
+        {
+            await nodes.Database.QueryAsync($"ALTER SYSTEM SET {name} = {(name == names[0] ? 30 : 0)}");
+        }
+
+        await nodes.Database.StopAsync();
+        await nodes.Database.StartAsync();
+        string rows = await nodes.Database.QueryAsync(RecipePage.Code("SELECT name"));
+        Assert.That(rows.Split('\n').Select(static row => row.Split('|')[0]).Intersect(names), Is.EqualTo(names[..1]));
+    }
+
     private static async Task<string[]> PrepareAsync(JobCluster nodes, string program)
     {
         await nodes.Database.CreateAsync();
