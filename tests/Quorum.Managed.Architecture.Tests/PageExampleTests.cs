@@ -40,6 +40,33 @@ public sealed partial class PageExampleTests
     }
 
     [Test]
+    public async Task Election_without_a_host_says_that_corosync_refuses_its_user()
+    {
+        const int permissionDenied = 13;
+        string project = await CreateProjectAsync("console", ["Quorum.Managed"]);
+        string example = BlocksOf("docs/leader.md", "LeaderWithoutHost.cs").Single();
+        await File.WriteAllTextAsync(
+            Path.Combine(project, "Program.cs"),
+            $$"""
+            using System.Runtime.InteropServices;
+            using Quorum.Managed;
+            {{PackageFeed.WithOwnElections(example)}}
+            static Task work(Leadership term, CancellationToken lost) => Task.Delay(Timeout.Infinite, lost);
+            """);
+        await PackageFeed.BuildAsync(project);
+
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        using IDisposable refusal = simulator.Inject(SimulatorFault.Refuse(permissionDenied));
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", Path.Combine(project, "out/Example.dll")],
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
+            keepOutput: true);
+        await Wait.UntilAsync(
+            () => program.HasExited || program.Error.Contains("refused", StringComparison.Ordinal), "the refusal");
+        Assert.That(program.HasExited, Is.False, program.Error);
+    }
+
+    [Test]
     public async Task Tests_of_the_guide_pass_with_what_the_guide_names()
     {
         string text = PackageFeed.Read(TestingGuide);

@@ -29,7 +29,7 @@ public interface ILeaderElection
     /// <remarks>
     /// If nothing else is wrong, it says why the last term has ended: from the moment at which the work is told to stop,
     /// until this process leads again or another leader is known. Work that finishes, resigns or is cancelled by its
-    /// caller leaves no error.
+    /// caller leaves no error. No event reports a new error, so a program without a host should read it from a timer.
     /// </remarks>
     Exception? Error { get; }
 
