@@ -4,9 +4,20 @@
 #   deploy/add-feed.sh FOLDER
 #
 # It packs the libraries into FOLDER/quorum-packages, and adds that feed to FOLDER/nuget.config. NuGet then takes our
-# packages from that feed alone, and all others from the feeds that it used before. Needs only the .NET SDK.
+# packages from that feed alone, and all others from the feeds that it used before. Needs Linux and the .NET SDK.
+# On another system it changes nothing, and prints two commands that do the same.
 set -euo pipefail
 [[ $# == 1 && -d $1 ]] || { echo "usage: $0 FOLDER    (the folder of your project or solution)" >&2; exit 64; }
+if [[ $(uname) != Linux ]]; then
+    # In Git Bash, pwd -W prints the path that programs for Windows understand.
+    folder=$(CDPATH='' cd -- "$1" && { pwd -W 2>/dev/null || pwd; })
+    cat >&2 <<END
+This script needs Linux, and has changed nothing. On Windows and macOS, run these commands in the clone:
+dotnet run --project deploy/AddFeed -- "$folder"
+dotnet pack src/Libraries.slnf -c Release -o "$folder/quorum-packages"
+END
+    exit 1
+fi
 folder=$(realpath -- "$1")
 cd "$(dirname "$0")/.."
 status=0

@@ -9,14 +9,17 @@ namespace AddFeed;
 // of a parent folder or of the user.
 internal sealed class ConfigFile
 {
+    // The spellings that NuGet reads on Linux, in its order. Windows and macOS find a file by any spelling.
+    private static readonly string[] Names = ["nuget.config", "NuGet.config", "NuGet.Config"];
+
     private readonly XDocument _document;
     private readonly XmlWriterSettings _format;
 
     public ConfigFile(string folder)
     {
-        string? existing =
-            Settings.OrderedSettingsFileNames.Select(name => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
-        if (existing is null && Directory.EnumerateFiles(folder).FirstOrDefault(HasItsName) is { } unread)
+        string[] files = Directory.GetFiles(folder);
+        string? existing = Names.Select(name => Path.Combine(folder, name)).FirstOrDefault(files.Contains);
+        if (existing is null && files.FirstOrDefault(HasItsName) is { } unread)
         {
             // A second file would take the place of this one in a clone on Windows or macOS.
             throw new NuGetConfigurationException(
@@ -47,7 +50,8 @@ internal sealed class ConfigFile
         XElement source = FindOrAdd(Section("packageSources"), "add", "key", key);
         string location = (string?)source.Attribute("value") ?? path;
         string folder = Path.GetDirectoryName(Location)!;
-        if (Path.GetRelativePath(folder, Path.Combine(folder, location.Replace('\\', '/'))).TrimEnd('/') != path)
+        string relative = Path.GetRelativePath(folder, Path.Combine(folder, location.Replace('\\', '/')));
+        if (Path.TrimEndingDirectorySeparator(relative) != path)
         {
             throw new NuGetConfigurationException(
                 $"{Location} has another feed named {key}. Rename it, and run this again. Nothing was changed.");

@@ -1,6 +1,6 @@
 // Adds the feed FOLDER/quorum-packages to FOLDER/nuget.config, and maps our package names to that feed alone. Once any
 // feed has a mapping, NuGet ignores the feeds that have none. So the first mapping must also name all other feeds.
-// The exit code is 1 if the feed was not added, and 3 if it was added with warnings.
+// The exit code is 1 if the feed was not added, 3 if it was added with warnings, and 64 for a wrong argument.
 using System.Text;
 using System.Xml;
 using System.Xml.Linq;
@@ -8,7 +8,22 @@ using AddFeed;
 using NuGet.Configuration;
 
 const string Feed = "quorum-packages";
-string folder = Path.GetFullPath(args[0]);
+if (args is not [string given])
+{
+    Console.Error.WriteLine(
+        "usage: dotnet run --project deploy/AddFeed -- FOLDER    (the folder of your project or solution, in quotes)");
+    return 64;
+}
+
+// A program on Windows gets "my service\" with a quote in place of the backslash. No name there has a quote.
+given = OperatingSystem.IsWindows() ? given.TrimEnd('"') : given;
+if (!Directory.Exists(given))
+{
+    Console.Error.WriteLine($"add-feed: \"{given}\" is not a folder. Give the folder of your project or solution.");
+    return 64;
+}
+
+string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(given));
 string packages = Path.Combine(folder, Feed);
 Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 try

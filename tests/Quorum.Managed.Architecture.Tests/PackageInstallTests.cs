@@ -35,8 +35,9 @@ public sealed class PackageInstallTests
     private static string[] Recipe =>
         PackageFeed.Read("README.md").Split("## Install")[1].Split("```")[1].Split('\n')[1..^1];
 
-    private static string AddFeed =>
-        $"dotnet '{Repository.Root}/deploy/AddFeed/bin/{Build.Configuration}/AddFeed.dll' .";
+    private static string Program => $"dotnet '{Repository.Root}/deploy/AddFeed/bin/{Build.Configuration}/AddFeed.dll'";
+
+    private static string AddFeed => $"{Program} .";
 
     [SetUp]
     public async Task CreateProject()
@@ -131,6 +132,41 @@ public sealed class PackageInstallTests
         Assert.That(once.ReplaceLineEndings(end), Is.EqualTo(once));
         await RunAsync(AddFeed);
         Assert.That(Read(Own), Is.EqualTo(once));
+    }
+
+    // A shell that completes the name of a folder adds the separator.
+    [Test]
+    public async Task Folder_may_end_with_a_separator()
+    {
+        await RunAsync($"git init -q; {AddFeed}");
+        string once = Read(Own);
+        await RunAsync($"{Program} ../service/");
+        Assert.That(Read(Own), Is.EqualTo(once));
+    }
+
+    [TestCase("", "usage: ")]
+    [TestCase("my service", "in quotes")]
+    [TestCase("''", "is not a folder")]
+    [TestCase("missing", "\"missing\" is not a folder")]
+    [TestCase("service.csproj", "\"service.csproj\" is not a folder")]
+    public async Task Wrong_argument_is_refused_in_one_line(string arguments, string reason)
+    {
+        string output = await RunAsync($"{Program} {arguments} 2>&1 || echo exit $?; ls");
+        Assert.That(output, Does.Match($"^.*{reason}.*\nexit 64\nservice.csproj\n$"));
+    }
+
+    [TestCase("Darwin")]
+    [TestCase("MINGW64_NT-10.0")]
+    public async Task Script_on_another_system_prints_the_commands_of_the_page_and_changes_nothing(string system)
+    {
+        string output = await RunAsync(
+            $$"""
+            uname() { echo {{system}}; }; dotnet() { echo dotnet has run; exit 2; }; export -f uname dotnet
+            '{{Repository.Root}}/deploy/add-feed.sh' . 2>&1 || echo exit $?; ls
+            """);
+        string commands =
+            PlainPackTests.Commands.Replace("../my service", $"{_root}/repository/service", StringComparison.Ordinal);
+        Assert.That(output, Does.Contain("needs Linux").And.EndWith($"{commands}exit 1\nservice.csproj\n"));
     }
 
     [TestCase("nuget.config", "")]
