@@ -26,8 +26,8 @@ public sealed class DisposeFix() : QuorumFix("QM0002")
             && model.GetDeclaredSymbol(declaration.Declaration.Variables[0], context.CancellationToken)
                 is ILocalSymbol { Type: { Name: not "Task" } type } variable
             && (declaration.Parent is BlockSyntax block ? block : root) is { } scope
-            && !IsWrittenAgain(variable, scope)
-            && !IsCaptured(variable, scope))
+            && !scope.DescendantNodes().OfType<IdentifierNameSyntax>()
+                .Any(name => name.Identifier.Text == variable.Name && MayOutlive(name, scope, model)))
         {
             if (Is(type, "IAsyncDisposable") && IsAsynchronous(declaration))
             {
@@ -62,16 +62,24 @@ public sealed class DisposeFix() : QuorumFix("QM0002")
             : null;
     }
 
-    // A variable that is assigned again cannot be declared with using.
-    private static bool IsWrittenAgain(ILocalSymbol variable, SyntaxNode scope) =>
-        scope.DescendantNodes().OfType<AssignmentExpressionSyntax>()
-            .Any(each => each.Left is IdentifierNameSyntax name && name.Identifier.Text == variable.Name);
+    // Whether this use may need the connection after the end of the using: in a function that runs later, through
+    // another variable, or in a task or a sequence that nobody waits for here. Assigning the variable again also
+    // counts, because using forbids that.
+    private static bool MayOutlive(SyntaxNode use, SyntaxNode scope, SemanticModel model)
+    {
+        SyntaxNode result = use;
+        while (result.Parent is MemberAccessExpressionSyntax or InvocationExpressionSyntax)
+        {
+            result = result.Parent;
+        }
 
-    // A lambda may run after the connection was disposed at the end of the using.
-    private static bool IsCaptured(ILocalSymbol variable, SyntaxNode scope) =>
-        scope.DescendantNodes().OfType<AnonymousFunctionExpressionSyntax>()
-            .SelectMany(static lambda => lambda.DescendantNodes().OfType<IdentifierNameSyntax>())
-            .Any(name => name.Identifier.Text == variable.Name);
+        string type = model.GetTypeInfo(result).Type?.Name ?? "";
+        bool isPending = type.Contains("Task") || type.Contains("Enumera");
+        return result == use
+            || (isPending && result.Parent is not (AwaitExpressionSyntax or CommonForEachStatementSyntax))
+            || use.Ancestors().TakeWhile(around => around != scope)
+                .Any(static around => around is AnonymousFunctionExpressionSyntax or LocalFunctionStatementSyntax);
+    }
 
     private static bool Is(ITypeSymbol type, string disposable) =>
         type.Name == disposable || type.AllInterfaces.Any(each => each.Name == disposable);

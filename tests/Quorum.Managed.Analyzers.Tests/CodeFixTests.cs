@@ -87,6 +87,22 @@ public sealed class CodeFixTests
     public Task Connection_is_declared_with_using(string code, string? expected) =>
         CheckAsync(new NotDisposedAnalyzer(), new DisposeFix(), code, expected);
 
+    // A plain "dotnet format" applies the fix without asking, so it must not close a connection that is still in use.
+    [TestCase("ValueTask<bool> Ask() { var c = QuorumConnection.Connect(); return c.GetQuorateAsync(); }")]
+    [TestCase("var c = QuorumConnection.Connect(); _ = c.GetQuorateAsync().AsTask();")]
+    [TestCase("object Read() { var c = QuorumConnection.Connect(); return c.ReadNotificationsAsync(); }")]
+    [TestCase("Func<bool> Make() { var c = QuorumConnection.Connect(); return Ask; bool Ask() => c.GetQuorate(); }")]
+    [TestCase("QuorumConnection kept; { var c = QuorumConnection.Connect(); kept = c; } kept.GetQuorate();")]
+    public Task Connection_that_is_used_after_its_block_is_left_as_it_is(string code) =>
+        CheckAsync(new NotDisposedAnalyzer(), new DisposeFix(), code, expected: null);
+
+    [TestCase("await foreach (var each in c.ReadNotificationsAsync()) { }")]
+    [TestCase("await c.GetQuorateAsync().ConfigureAwait(false);")]
+    [TestCase("c.GetQuorateAsync().AsTask().Wait();")]
+    public Task Connection_whose_calls_end_in_its_block_is_declared_with_using(string use) => CheckAsync(
+        new NotDisposedAnalyzer(), new DisposeFix(), $"var c = QuorumConnection.Connect(); {use}",
+        $"await using var c = QuorumConnection.Connect(); {use}");
+
     // Null: nothing is offered.
     private static async Task CheckAsync(
         DiagnosticAnalyzer analyzer,
