@@ -99,8 +99,8 @@ public sealed class PlainPackTests
     public async Task Coverage_of_a_build_from_the_sources_has_our_code()
     {
         string folder = Directory.CreateDirectory(Path.Combine(Root, "contributor")).FullName;
-        await WriteTestsAsync(
-            folder, $"""<ProjectReference Include="{Clone}/src/Quorum.Managed.Testing/Quorum.Managed.Testing.csproj" />""");
+        string project = $"{Clone}/src/Quorum.Managed.Testing/Quorum.Managed.Testing.csproj";
+        await WriteTestsAsync(folder, $"""<ProjectReference Include="{project}" />""");
         Assert.That(await MeasureAsync(folder, "Fake"), Does.Contain("Quorum.Managed"));
     }
 
@@ -131,7 +131,8 @@ public sealed class PlainPackTests
     {
         await PackageFeed.RunAsync(
             "env", "-u", "CI", "-u", "QUORUM_CHECKS", $"NUGET_PACKAGES={Root}/cache",
-            "dotnet", "test", folder, "-c", "Release", "--filter", tests, "--collect", "Code Coverage;Format=cobertura");
+            "dotnet", "test", folder, "-c", "Release", "--filter", tests,
+            "--collect", "Code Coverage;Format=cobertura");
         string report = Directory.GetFiles(folder, "*.cobertura.xml", SearchOption.AllDirectories)[0];
         return [.. XDocument.Load(report).Descendants("package").Select(static each => each.Attribute("name")!.Value)];
     }
