@@ -32,7 +32,7 @@ WINEDLLOVERRIDES=mscoree,mshtml= $wine wineboot --init 2>/dev/null
 passed=0
 for tiered in 1 0; do
     log=$WINEPREFIX/tests.log
-    DOTNET_TieredCompilation=$tiered timeout 15m $wine $folder/${project#*/}.exe --no-ansi --progress off </dev/null |
+    DOTNET_TieredCompilation=$tiered timeout 10m $wine $folder/${project#*/}.exe --no-ansi --progress off </dev/null |
         tr -d '\r' | tee "$log"
     grep -qx ' *skipped: 0' "$log"
     passed=$((passed + $(sed -n 's/^ *succeeded: //p' "$log")))
