@@ -11,6 +11,7 @@ import builds
 import container_cases
 import images
 import maintenance_cases
+import new_node_cases
 import package_cases
 import recipe_cases
 from cluster import REPOSITORY, Cluster, interrupted, run
@@ -50,7 +51,7 @@ def cases_of(module):
 def main(words):
     # Only Debian 13 has the engines.
     modules = [container_cases] if os.environ["RELEASE"] == "trixie" else []
-    cases = dict(case for module in (*modules, maintenance_cases, package_cases, recipe_cases)
+    cases = dict(case for module in (*modules, maintenance_cases, new_node_cases, package_cases, recipe_cases)
                  for case in cases_of(module))
     wanted = [word for word in words if not word.startswith("!")] or [""]
     unwanted = [word[1:] for word in words if word.startswith("!")]

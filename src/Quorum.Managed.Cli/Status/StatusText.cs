@@ -148,6 +148,12 @@ internal static class StatusText
             string times = link.DownCount == 2 ? "once" : $"{link.DownCount - 1} times";
             yield return $"Link {link.Link} to {name ?? $"node {link.Node}"} went down {times} since corosync started.";
         }
+
+        if (report is { State: QuorumState.Quorate, Members: { } members }
+            && ClusterOfOne.Is(details.View.ConfiguredVotes, members))
+        {
+            yield return ClusterOfOne.Warning;
+        }
     }
 
     // What corosync's main branch refuses unless its packager has built it in. Daemons before 3.1 have other defaults,

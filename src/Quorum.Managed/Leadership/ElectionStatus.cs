@@ -24,6 +24,7 @@ internal sealed class ElectionStatus : IElectionReports
     private volatile SharedTerm? _ended;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
+    private bool _hasWarnedOfOneNode;
 
     public ElectionStatus(string election, TimeProvider time) => (_election, _time) = (election, time);
 
@@ -73,6 +74,14 @@ internal sealed class ElectionStatus : IElectionReports
     }
 
     public void Warns(string advice) => _log.RunOrPost(() => Warned?.Invoke(advice));
+
+    public void WarnsOfOneNode()
+    {
+        if (!Interlocked.Exchange(ref _hasWarnedOfOneNode, true))
+        {
+            Warns(ClusterOfOne.Warning);
+        }
+    }
 
     public void Waits(string? reason, bool isOrdinary = false)
     {

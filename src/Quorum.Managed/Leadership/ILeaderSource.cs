@@ -27,6 +27,9 @@ internal interface IElectionReports
 
     // A sentence for the log about a setting that works, but should be corrected.
     void Warns(string advice);
+
+    // This node is a cluster of its own. It may be repeated, and is logged once.
+    void WarnsOfOneNode();
 }
 
 // The time for which this process leads. Any thread may use it at any time.

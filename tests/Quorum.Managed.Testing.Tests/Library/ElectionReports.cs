@@ -22,4 +22,8 @@ internal sealed class ElectionReports(Action<Exception?>? failed = null) : IElec
     public void Warns(string advice)
     {
     }
+
+    public void WarnsOfOneNode()
+    {
+    }
 }

@@ -45,6 +45,10 @@ internal sealed class ElectionLease : IAsyncDisposable
     public NeededDuration? NeededDuration =>
         Facts is { } facts ? new(facts.Timing, _monitor.Votes is { HasDevice: true }) : null;
 
+    // Known with the first lease, and so before the first term.
+    public bool IsClusterOfOne =>
+        _monitor.Votes is { Nodes.Count: 1 } votes && Current is { } lease && ClusterOfOne.Is(votes, lease.Members);
+
     public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
 
     // corosync itself says that this node cannot lead. A long lease is for silence, and does not outlast such a no.

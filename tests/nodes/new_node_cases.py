@@ -1,0 +1,72 @@
+"""Debian's package starts corosync as a cluster of one node. The manual's steps must end that."""
+import re
+
+import manual
+from cluster import until
+from program import Program
+
+FILE = "/etc/corosync/corosync.conf"
+INSTALL, ADD = "docs/install.md", "docs/node-list.md"
+
+
+def warning():
+    return manual.line("docs/troubleshooting.md", "cluster of one node")
+
+
+def install_corosync(node):
+    node.run("systemctl stop corosync; dpkg --purge --force-depends corosync; dpkg -i /srv/corosync_*.deb")
+
+
+def until_alone(node):
+    node.until("quorum check")
+    assert node.run("quorum status").splitlines()[-1] == warning()
+
+
+def until_members(node, command, pattern, count):
+    node.until(f"[ $({command} | grep -c '{pattern}') = {count} ]")
+    assert warning() not in node.run("quorum status")
+
+
+def test_new_cluster_and_new_node_leave_the_cluster_of_one_that_the_package_starts(cluster):
+    *old, new = cluster.boot(4)
+    four = new.run(f"cat {FILE}") + "\n"
+    three = re.sub(r" node {\n  name: node4\n.*?}\n", "", four, flags=re.DOTALL)
+    for node in cluster.nodes:
+        install_corosync(node)
+
+    # Neither a start nor a reload makes corosync take the file.
+    for node in old:
+        node.write(FILE, three)
+        node.run("systemctl start corosync; corosync-cfgtool -R || :")
+    until_alone(old[0])
+    for node in old:
+        node.run(manual.span(INSTALL, "systemctl restart"))
+    for node in old:
+        until_members(node, manual.span(INSTALL, "corosync-quorumtool"), " node[0-9]", 3)
+    program = Program(cluster, "quorum-leader@billing", 0)
+    for node in old:
+        node.run(f"systemctl start {program.unit}")
+    until(program.events, "the cluster has a leader")
+
+    # A reboot between the steps starts corosync again, with the package's file.
+    new.run(manual.span(ADD, "systemctl stop"))
+    assert new.state("corosync") == "inactive"
+    new.reboot()
+    for node in cluster.nodes:
+        node.write(FILE, four)
+    old[0].run("corosync-cfgtool -R")
+    until_alone(new)
+    assert "node2" not in new.run("quorum nodes")
+
+    # An operator who starts the program too early is warned, and the warning's remedy works.
+    new.run(f"systemctl start {program.unit}")
+    program.until_started(new)
+    new.until(f"journalctl -u {program.unit} | grep 'starting the command'")
+    assert new.journal(program.unit).count(f"warning: {warning()}") == 1
+    new.run(f"systemctl stop {program.unit}")
+    new.run(manual.span(ADD, "systemctl restart"))
+    until_members(new, "quorum nodes", " member ", 4)
+    new.run(f"systemctl start {program.unit}")
+    for node in cluster.nodes:
+        node.until("quorum leaders billing | grep 'billing: node'")
+    assert [node.journal(program.unit).count(warning()) for node in cluster.nodes] == [0, 0, 0, 1]
