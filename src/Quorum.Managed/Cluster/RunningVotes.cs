@@ -30,12 +30,11 @@ internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerK
 
 // The nodes that the running daemon knows. The expected votes alone do not show that one is missing from the node list,
 // because it may have no vote, or an operator may have lowered them.
-internal static class RunningNodes
+internal sealed record RunningNodes(IReadOnlySet<NodeId> Ids, bool AreOfKnet)
 {
-    // Whether the node list has all of them. knet knows exactly the configured nodes. Where it cannot be asked, each
-    // node counts that has ever been a member, even if an accepted reload has removed it since.
-    public static async ValueTask<bool> AreAmongAsync(
-        CmapConnection cmap, ConfiguredVotes votes, CancellationToken cancellationToken)
+    // knet knows exactly the configured nodes. Where it cannot be asked, each node counts that has ever been a member,
+    // even if an accepted reload has removed it since.
+    public static async ValueTask<RunningNodes> ReadAsync(CmapConnection cmap, CancellationToken cancellationToken)
     {
         HashSet<NodeId> nodes = [];
         if (await cmap.CanListStatisticsAsync(cancellationToken).ConfigureAwait(false))
@@ -45,12 +44,13 @@ internal static class RunningNodes
             await cmap.SwitchToAsync(CmapMap.Configuration, CallMode.Awaiting(cancellationToken)).ConfigureAwait(false);
         }
 
-        if (nodes.Count == 0)
+        bool areOfKnet = nodes.Count > 0;
+        if (!areOfKnet)
         {
             await AddAsync("runtime.members.").ConfigureAwait(false);
         }
 
-        return nodes.All(votes.Nodes.ContainsKey);
+        return new RunningNodes(nodes, areOfKnet);
 
         // The keys are PREFIX, the node's id, a dot and more.
         async Task AddAsync(string prefix)
@@ -71,4 +71,7 @@ internal static class RunningNodes
                 : true;
         }
     }
+
+    // Whether the node list has all of them.
+    public bool AreAmong(ConfiguredVotes votes) => Ids.All(votes.Nodes.ContainsKey);
 }

@@ -19,7 +19,8 @@ public sealed class ClusterOfOneTests : CorosyncFixture
     [Test]
     public async Task Single_node_is_named_before_and_after_it_has_refused_a_file()
     {
-        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { PrivateSharedMemory = true });
+        await using CorosyncCluster cluster =
+            await CorosyncCluster.StartAsync(new() { PrivateSharedMemory = true, DefaultTiming = true });
         Assert.That(await StatusAsync(cluster), Does.Contain(Words));
 
         await RefuseAsync(cluster, edit: "");
@@ -41,6 +42,21 @@ public sealed class ClusterOfOneTests : CorosyncFixture
 
         await RefuseAsync(cluster, NodeListPage.Without(2, 3));
         Assert.That(await StatusAsync(cluster), Does.Contain("refused a reload").And.Not.Contain(Words));
+    }
+
+    // Only knet shows the nodes that have never been members.
+    [Test]
+    public async Task Node_that_has_met_nobody_is_not_named_after_a_refusal_with_udpu()
+    {
+        await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(
+            new() { Nodes = 2, Votes = [1, 0], Transport = ClusterTransport.Udpu });
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        await cluster.StartNodeAsync(1);
+        await cluster.WaitMembersAsync([1], quorate: true);
+
+        await RefuseAsync(cluster, NodeListPage.Without(2));
+        Assert.That(await StatusAsync(cluster), Does.Not.Contain(Words));
     }
 
     private static async Task RefuseAsync(CorosyncCluster cluster, string edit)

@@ -16,7 +16,7 @@ internal static class ClusterOfOne
     // an option can stand for votes that the list lacks.
     public static bool Is(ConfiguredVotes? votes, NodeList quorateMembers) =>
         quorateMembers.Count == 1
-        && votes is { HasDevice: false, IsTwoNode: false }
+        && votes is { HasDevice: false, IsTwoNode: false, IsUnconfirmed: false }
         && votes.AreAll(quorateMembers)
         && votes.MostVotes == (ulong)votes.VotesOfNodes;
 }
