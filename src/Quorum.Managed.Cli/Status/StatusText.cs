@@ -84,6 +84,12 @@ internal static class StatusText
         {
             writer.WriteLine(PlainText.Printable(sentence));
         }
+
+        if (report is { State: QuorumState.Quorate, Members: { } members }
+            && ClusterOfOne.Is(view.ConfiguredVotes, members))
+        {
+            writer.WriteLine(ClusterOfOne.Warning);
+        }
     }
 
     // The sentences below the table: what the state means, and its possible causes.
@@ -147,12 +153,6 @@ internal static class StatusText
             string? name = details.View.Nodes.FirstOrDefault(node => node.Id == link.Node)?.Name;
             string times = link.DownCount == 2 ? "once" : $"{link.DownCount - 1} times";
             yield return $"Link {link.Link} to {name ?? $"node {link.Node}"} went down {times} since corosync started.";
-        }
-
-        if (report is { State: QuorumState.Quorate, Members: { } members }
-            && ClusterOfOne.Is(details.View.ConfiguredVotes, members))
-        {
-            yield return ClusterOfOne.Warning;
         }
     }
 
