@@ -84,6 +84,12 @@ internal static class StatusText
         {
             writer.WriteLine(PlainText.Printable(sentence));
         }
+
+        if (report is { State: QuorumState.Quorate, Members: { } members }
+            && ClusterOfOne.Is(view.ConfiguredVotes, members))
+        {
+            writer.WriteLine(ClusterOfOne.Warning);
+        }
     }
 
     // The sentences below the table: what the state means, and its possible causes.
