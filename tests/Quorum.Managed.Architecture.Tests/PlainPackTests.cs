@@ -104,6 +104,17 @@ public sealed class PlainPackTests
         Assert.That(await MeasureAsync(folder, "Fake"), Does.Contain("Quorum.Managed"));
     }
 
+    // As the CI of a user does whose solution has our projects from a submodule.
+    [Test]
+    public async Task Another_pack_of_the_sources_can_make_a_package_of_symbols()
+    {
+        string folder = Path.Combine(Root, "with-symbols");
+        await PackageFeed.RunAsync(
+            "env", "-u", "CI", "-u", "QUORUM_CHECKS",
+            "dotnet", "pack", $"{Clone}/src/Quorum.Managed.Protocol", "--include-symbols", "-o", folder);
+        Assert.That(Directory.GetFiles(folder, "*.snupkg"), Has.Length.EqualTo(1));
+    }
+
     private static async Task WriteTestsAsync(string folder, string reference)
     {
         IEnumerable<string> runner = XDocument.Parse(PackageFeed.Read("Directory.Packages.props"))

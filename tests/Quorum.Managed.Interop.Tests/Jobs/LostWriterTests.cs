@@ -89,10 +89,14 @@ public sealed class LostWriterTests : JobFixture
             await nodes.Database.QueryAsync($"ALTER SYSTEM SET {name} = {(name == names[0] ? 30 : 0)}");
         }
 
+        // An operator has exempted the role from a limit, with the value that is also the default.
+        await nodes.Database.QueryAsync($"ALTER ROLE CURRENT_USER SET {names[^1]} = 0");
         await nodes.Database.StopAsync();
         await nodes.Database.StartAsync();
         string rows = await nodes.Database.QueryAsync(RecipePage.Code("SELECT name"));
-        Assert.That(rows.Split('\n').Select(static row => row.Split('|')[0]).Intersect(names), Is.EqualTo(names[..1]));
+        Assert.That(
+            rows.Split('\n').Select(static row => row.Split('|')[0]).Intersect(names),
+            Is.EquivalentTo([names[0], names[^1]]));
     }
 
     private static async Task<string[]> PrepareAsync(JobCluster nodes, string program)
