@@ -69,6 +69,24 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
     }
 
     [Test]
+    public async Task Chosen_candidate_that_is_stopped_while_it_waits_leaves_no_unobserved_exception()
+    {
+        await using CpgConnection pacemaker = await JoinAsync(1, Controllers);
+        Nodes.Cluster.Partition([1], [2, 3]);
+        Nodes[1].SetKey(Key, Chosen);
+        for (int round = 0; round < 5; round++)
+        {
+            using CancellationTokenSource stop = new();
+            Task leading = LeadAsync(stop.Token);
+            await SaysAsync("its state is inquorate");
+            await stop.CancelAsync();
+            await Assert.ThatAsync(() => Wait.ForAsync(leading), Throws.InstanceOf<OperationCanceledException>());
+        }
+
+        UnobservedExceptions.AssertNone();
+    }
+
+    [Test]
     public async Task Candidate_that_stands_by_makes_no_new_connection()
     {
         await using CpgConnection pacemaker = await JoinAsync(2, Controllers);
