@@ -31,67 +31,108 @@ internal static unsafe class Libquorum
     }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_finalize")]
-    public static Result Close(ulong handle) => Call(handle, handle, static (client, handle) =>
+    public static Result Close(ulong handle)
     {
-        bool isFirst = Handles.TryRemove(handle);
-        client.Connection.Dispose();
-        return isFirst ? Result.Ok : BadHandle;
-    });
+        return Call(handle, handle, &Work);
+
+        static Result Work(Client client, ulong handle)
+        {
+            bool isFirst = Handles.TryRemove(handle);
+            client.Connection.Dispose();
+            return isFirst ? Result.Ok : BadHandle;
+        }
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_getquorate")]
-    public static Result GetQuorate(ulong handle, int* quorate) =>
-        Read(handle, quorate, static client => client.Connection.GetQuorate() ? 1 : 0);
+    public static Result GetQuorate(ulong handle, int* quorate)
+    {
+        return Read(handle, quorate, &Value);
+
+        static int Value(Client client) => client.Connection.GetQuorate() ? 1 : 0;
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_fd_get")]
-    public static Result GetDescriptor(ulong handle, int* descriptor) =>
-        Read(handle, descriptor, static client => (int)client.Connection.PollHandle.DangerousGetHandle());
+    public static Result GetDescriptor(ulong handle, int* descriptor)
+    {
+        return Read(handle, descriptor, &Value);
+
+        static int Value(Client client) => (int)client.Connection.PollHandle.DangerousGetHandle();
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_context_get")]
-    public static Result GetContext(ulong handle, nint* context) =>
-        Read(handle, context, static client => client.Context);
+    public static Result GetContext(ulong handle, nint* context)
+    {
+        return Read(handle, context, &Value);
+
+        static nint Value(Client client) => client.Context;
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_context_set")]
-    public static Result SetContext(ulong handle, nint context) => Call(handle, context, static (client, context) =>
+    public static Result SetContext(ulong handle, nint context)
     {
-        client.Context = context;
-        return Result.Ok;
-    });
+        return Call(handle, context, &Work);
+
+        static Result Work(Client client, nint context)
+        {
+            client.Context = context;
+            return Result.Ok;
+        }
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_trackstart")]
-    public static Result TrackStart(ulong handle, uint flags) => Call(handle, flags, static (client, flags) =>
+    public static Result TrackStart(ulong handle, uint flags)
     {
-        client.Connection.TrackStart((TrackFlags)flags);
-        return Result.Ok;
-    });
+        return Call(handle, flags, &Work);
+
+        static Result Work(Client client, uint flags)
+        {
+            client.Connection.TrackStart((TrackFlags)flags);
+            return Result.Ok;
+        }
+    }
 
     [UnmanagedCallersOnly(EntryPoint = "managed_trackstop")]
-    public static Result TrackStop(ulong handle) => Call(handle, 0, static (client, _) =>
+    public static Result TrackStop(ulong handle)
     {
-        client.Connection.TrackStop();
-        return Result.Ok;
-    });
+        return Call(handle, 0, &Work);
+
+        static Result Work(Client client, int _)
+        {
+            client.Connection.TrackStop();
+            return Result.Ok;
+        }
+    }
 
     // One step of quorum_dispatch. Returns TryAgain if there is no event.
     [UnmanagedCallersOnly(EntryPoint = "managed_take")]
-    public static Result Take(ulong handle, Notification* next) => Call(
-        handle,
-        (nint)next,
-        static (client, next) => client.TryTake((Notification*)next) ? Result.Ok : new(CorosyncError.TryAgain));
+    public static Result Take(ulong handle, Notification* next)
+    {
+        return Call(handle, (nint)next, &Work);
+
+        static Result Work(Client client, nint next) =>
+            client.TryTake((Notification*)next) ? Result.Ok : new(CorosyncError.TryAgain);
+    }
 
     // Writes a value to the program's variable. After a failure the variable stays as it was.
-    private static Result Read<T>(ulong handle, T* variable, Func<Client, T> read)
-        where T : unmanaged => Call(handle, (Variable: (nint)variable, Read: read), static (client, state) =>
+    private static Result Read<T>(ulong handle, T* variable, delegate*<Client, T> read)
+        where T : unmanaged
+    {
+        return Call(handle, ((nint)variable, (nint)read), &Work);
+
+        static Result Work(Client client, (nint Variable, nint Read) state)
         {
             if (state.Variable == 0)
             {
                 return new Result(CorosyncError.InvalidParam);
             }
 
-            *(T*)state.Variable = state.Read(client);
+            *(T*)state.Variable = ((delegate*<Client, T>)state.Read)(client);
             return Result.Ok;
-        });
+        }
+    }
 
-    private static Result Call<T>(ulong handle, T argument, Func<Client, T, Result> work)
+    // Takes a pointer, because the first use of a lambda allocates its delegate, and would do so outside this try.
+    private static Result Call<T>(ulong handle, T argument, delegate*<Client, T, Result> work)
     {
         try
         {

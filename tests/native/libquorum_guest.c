@@ -583,6 +583,29 @@ static void first_failure_without_memory(void)
     CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, 0 }) == 0 && try_open_first_model(&handle) == CS_ERR_LIBRARY);
 }
 
+static int works_or_lacks_memory(cs_error_t error) { return error == CS_OK || error == CS_ERR_NO_MEMORY; }
+
+// Each function is first called when .NET's heap is full. COUNT kilobytes decide how full it is.
+static void first_calls_without_memory(void)
+{
+    quorum_handle_t handle;
+    const void *context;
+    int value;
+    CHECK(try_open_first_model(&shared) == CS_OK);
+    fill_memory(RLIMIT_DATA);
+    while (mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED) {}
+    CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ (200 << 20) + (count << 10), RLIM_INFINITY }) == 0);
+    while (try_open_first_model(&handle) == CS_OK) {}
+    CHECK(works_or_lacks_memory(quorum_getquorate(shared, &value)));
+    CHECK(works_or_lacks_memory(quorum_fd_get(shared, &value)));
+    CHECK(works_or_lacks_memory(quorum_context_set(shared, NULL)));
+    CHECK(works_or_lacks_memory(quorum_context_get(shared, &context)));
+    cs_error_t started = quorum_trackstart(shared, CS_TRACK_CHANGES);
+    CHECK(works_or_lacks_memory(started) && works_or_lacks_memory(quorum_dispatch(shared, CS_DISPATCH_ALL)));
+    CHECK(started != CS_OK || works_or_lacks_memory(quorum_trackstop(shared)));
+    CHECK(works_or_lacks_memory(quorum_finalize(shared)));
+}
+
 // A program that forgets quorum_finalize. It ends each connection behind the library's back, because corosync exits
 // when it has no descriptor left. It also frees the sockets' names, because corosync draws those at random, and may
 // give the name of an ended connection to a new one.
@@ -667,6 +690,7 @@ int main(int length, char **arguments)
         CASE(little_data), CASE(no_address_space_left), CASE(no_data_left), CASE(many_handles), CASE(locked_memory),
         CASE(no_more_threads), CASE(without_proc), CASE(no_leak), CASE(process_stays_as_it_was),
         CASE(fork_shares_events), CASE(connect_with_little_memory), CASE(first_failure_without_memory),
+        CASE(first_calls_without_memory),
     };
     setvbuf(stdout, NULL, _IONBF, 0);
     sem_init(&is_ready, 0, 0);

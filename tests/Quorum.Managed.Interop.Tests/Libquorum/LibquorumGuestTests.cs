@@ -41,6 +41,10 @@ public sealed class LibquorumGuestTests : CorosyncFixture
         ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "connect_with_little_memory", $"{kilobytes}");
 
     [Test]
+    public Task Program_survives_the_first_call_of_each_function_with_a_full_heap([Range(0, 384, 8)] int kilobytes) =>
+        ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "first_calls_without_memory", $"{kilobytes}");
+
+    [Test]
     public Task Library_recovers_if_its_first_failure_is_a_full_heap([Range(2, 30, 2)] int openHandles) =>
         ExpectOkAsync(ClusterIpc.SharedMemory, Guest, "first_failure_without_memory", $"{openHandles}");
 
