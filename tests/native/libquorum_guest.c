@@ -589,13 +589,15 @@ static int works_or_lacks_memory(cs_error_t error) { return error == CS_OK || er
 static void first_calls_without_memory(void)
 {
     quorum_handle_t handle;
+    cs_error_t error;
     const void *context;
     int value;
     CHECK(try_open_first_model(&shared) == CS_OK);
     fill_memory(RLIMIT_DATA);
     while (mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED) {}
     CHECK(setrlimit(RLIMIT_DATA, &(struct rlimit){ (200 << 20) + (count << 10), RLIM_INFINITY }) == 0);
-    while (try_open_first_model(&handle) == CS_OK) {}
+    while ((error = try_open_first_model(&handle)) == CS_OK) {}
+    CHECK(error == CS_ERR_NO_MEMORY);
     CHECK(works_or_lacks_memory(quorum_getquorate(shared, &value)));
     CHECK(works_or_lacks_memory(quorum_fd_get(shared, &value)));
     CHECK(works_or_lacks_memory(quorum_context_set(shared, NULL)));
