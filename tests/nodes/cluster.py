@@ -123,15 +123,20 @@ class Cluster:
     def start_pacemaker(self):
         """These nodes have no power switch. A failed stop, which would have a node fenced, fails until_whole."""
         self.everywhere("systemctl enable --now pacemaker")
-        self.nodes[0].until("crm_attribute --name stonith-enabled --update false")
         self.has_pacemaker = True
+        # A node that is still starting would miss the setting, and may then become the one that starts resources.
+        self.until_online()
+        self.nodes[0].run("crm_attribute --name stonith-enabled --update false")
         self.until_whole()
 
-    def until_whole(self):
+    def until_online(self):
         for node in self.nodes:
             node.until(f"corosync-quorumtool | grep '^Nodes: *{len(self.nodes)}$'")
             if self.has_pacemaker:
                 node.until(f"crm_mon -1 | grep -F 'Online: [ {' '.join(map(str, self.nodes))} ]'")
+
+    def until_whole(self):
+        self.until_online()
         if self.has_pacemaker:
             status = self.nodes[0].run("crm_resource --wait; crm_mon -1")
             assert "Failed" not in status, status
