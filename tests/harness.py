@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-FORMER = '5f6df7db'  # 0.9.7, the previous release
+FORMER = 'f0f49cc0'  # 0.9.8, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
