@@ -164,7 +164,9 @@ public sealed class ClusterViewReader : IAsyncDisposable
             IsLocal = isLocal,
             Name = configured?.Name,
             Addresses = links?.Addresses.GetValueOrDefault(id) is { } addresses
-                ? [.. addresses.Select(static address => address.ToString())]
+                ? [.. addresses
+                    .Select((address, link) => address?.ToString() ?? configured?.Addresses?.ElementAtOrDefault(link))
+                    .OfType<string>()]
                 : configured?.Addresses ?? [],
             ConfiguredAddresses = configured?.Addresses ?? [],
             Votes = info?.Votes,

@@ -24,10 +24,10 @@ internal sealed class LocalNetwork
     }
 
     // Why the first link to another node cannot work, if none can. Null if one can, as far as this machine knows. Both
-    // lists are in the order of the links.
-    public LinkFault? FaultOf(IReadOnlyList<IPAddress> own, IReadOnlyList<IPAddress> other)
+    // lists are in the order of the links. A link with an unknown address may work.
+    public LinkFault? FaultOf(IReadOnlyList<IPAddress?> own, IReadOnlyList<IPAddress?> other)
     {
-        LinkFault?[] faults = [.. own.Zip(other, FaultOf)];
+        LinkFault?[] faults = [.. own.Zip(other, (from, to) => from is null || to is null ? null : FaultOf(from, to))];
         return faults.Contains(null) ? null : faults.FirstOrDefault();
     }
 

@@ -221,6 +221,13 @@ public sealed class CfgConnection : CorosyncConnection
             (id, message) => _questions.Read(id, message) is { } question ? new(question.Flags) : null,
             cancellationToken);
 
+    // This node's address on each link, as text. Unlike GetNodeStatus, this works with every version of corosync.
+    internal ValueTask<IEnumerable<string>> GetOwnLinkAddressesAsync(CancellationToken cancellationToken) =>
+        RequestAsync<RingStatusRequest, RingStatusResponse, IEnumerable<string>>(
+            default,
+            static answer => answer.Links?.Select(static link => link.Name.Split(' ')[^1]) ?? [],
+            cancellationToken);
+
     private static ValueTask<CfgConnection> ConnectAsync(CfgConnectionOptions? options, CallMode mode)
     {
         options ??= new CfgConnectionOptions();
