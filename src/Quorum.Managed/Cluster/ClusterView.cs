@@ -4,58 +4,82 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// The whole cluster, as the corosync of one node sees it: nodes with names, votes, addresses and links, the votes of
-/// the partition, and quorum. Immutable.
+/// An immutable overview of the whole cluster, as corosync on one node sees it. It contains the quorum state, the vote
+/// counts, and each node's name, votes, addresses and network links.
 /// </summary>
 /// <remarks>
 /// <para>
-/// It is put together from four services. Each part is read at its own moment, so one part can show the cluster before
-/// a change of membership and another part after it. A part that cannot be read is missing, and <see cref="Parts"/>
-/// says why; nothing old stands in for it.
+/// A view has four parts, which come from corosync's quorum, votequorum, cmap and cfg services. The parts are read at
+/// slightly different times, so one part can show the cluster before a membership change and another part after it.
 /// </para>
-/// <para>It is for people and for reports. Whether a workload may run is for <see cref="QuorumMonitor"/> to say.</para>
+/// <para>
+/// If a part cannot be read, its data is left out and is never replaced by older data. <see cref="Parts"/> gives the
+/// reason.
+/// </para>
+/// <para>
+/// Use a view for display and reports only. To decide whether work may run, use a <see cref="QuorumMonitor"/>.
+/// </para>
 /// </remarks>
 public sealed record ClusterView
 {
-    /// <summary>When reading it began.</summary>
+    /// <summary>The time at which the library started to read this view.</summary>
     public DateTimeOffset Taken { get; init; }
 
     /// <summary>
-    /// The name of the cluster; <see langword="null"/> without one, or when the configuration is missing.
+    /// The name of the cluster, or <see langword="null"/> if it has no name or corosync's configuration could not be
+    /// read.
     /// </summary>
     public string? ClusterName { get; init; }
 
-    /// <summary>The transport in corosync.conf: <c>knet</c>, <c>udpu</c>, <c>udp</c>; otherwise null.</summary>
+    /// <summary>
+    /// The network transport that corosync.conf specifies, such as <c>knet</c>, <c>udpu</c> or <c>udp</c>. The value is
+    /// <see langword="null"/> if the file specifies none, or if corosync's configuration could not be read.
+    /// </summary>
     public string? Transport { get; init; }
 
     /// <summary>
-    /// The node whose corosync was asked; <see langword="null"/> if neither cfg nor cmap nor votequorum answered.
+    /// The id of the node from which this view was read. The value is <see langword="null"/> if none of corosync's cfg,
+    /// cmap and votequorum services reported it.
     /// </summary>
     public NodeId? LocalNode { get; init; }
 
     /// <summary>
-    /// Whether the partition is quorate, as the quorum service said; <see langword="null"/> when that is missing.
+    /// Whether corosync's quorum service reported the local node as quorate, or <see langword="null"/> if that service
+    /// could not be read.
     /// </summary>
     public bool? Quorate { get; init; }
 
-    /// <summary>Whether votes are counted at all; <see langword="null"/> when the quorum service is missing.</summary>
+    /// <summary>
+    /// Indicates whether corosync has a quorum provider. Without a provider, corosync counts no votes and always
+    /// reports quorum. The value is <see langword="null"/> if corosync's quorum service could not be read.
+    /// </summary>
     public QuorumType? QuorumType { get; init; }
 
     /// <summary>
-    /// The ring; <see langword="null"/> when the quorum service is missing, or older than corosync 3.1.0.
+    /// The ring id, which is corosync's identifier of the current membership. The value is <see langword="null"/> if
+    /// corosync's quorum service could not be read.
     /// </summary>
+    /// <remarks>
+    /// The value is also <see langword="null"/> with model V0, the older quorum API that corosync before 3.1.0 uses.
+    /// </remarks>
     public RingId? RingId { get; init; }
 
-    /// <summary>The votes; <see langword="null"/> when votequorum is missing.</summary>
+    /// <summary>
+    /// The vote counts of the current membership, or <see langword="null"/> if corosync's votequorum service could not
+    /// be read.
+    /// </summary>
     public ClusterVotes? Votes { get; init; }
 
-    /// <summary>The nodes that are configured or members, in the order of their ids.</summary>
+    /// <summary>All nodes that are listed in corosync.conf or are currently members, sorted by node id.</summary>
     public IReadOnlyList<ClusterNode> Nodes { get; init; } = [];
 
-    /// <summary>The four parts, each with its time or the reason why it is missing.</summary>
+    /// <summary>
+    /// The status of each corosync service from which this view was read (quorum, votequorum, cmap and cfg). Each entry
+    /// shows when the service was read, or why it could not be read.
+    /// </summary>
     public IReadOnlyList<ClusterPart> Parts { get; init; } = [];
 
-    /// <summary>The parts that could not be read.</summary>
+    /// <summary>The entries of <see cref="Parts"/> for the corosync services that could not be read.</summary>
     public IEnumerable<ClusterPart> Missing => Parts.Where(static part => part.IsMissing);
 
     // The votes in corosync.conf's node list; null if the configuration or its node list is missing.
@@ -87,28 +111,38 @@ public sealed record ClusterView
         : null;
 
     /// <summary>
-    /// Says why the members are quorate or not, what brings quorum back, and which nodes may leave. It asks nobody: the
-    /// answer follows from this view.
+    /// Explains why the current members are or are not quorate, what would restore quorum, and which nodes can leave
+    /// without a loss of quorum. It uses only the data in this view, and does not contact corosync.
     /// </summary>
     /// <returns>The explanation.</returns>
     public QuorumExplanation Explain() => new(this);
 
-    /// <summary>One of the parts.</summary>
-    /// <param name="kind">Which.</param>
-    /// <returns>The part.</returns>
-    /// <exception cref="ArgumentException">There is no such part.</exception>
+    /// <summary>
+    /// Returns the status of one part of this view, which shows when that part was read or why it could not be read.
+    /// </summary>
+    /// <param name="kind">The part whose status to return.</param>
+    /// <returns>The status of the part.</returns>
+    /// <exception cref="ArgumentException">The view has no part of this kind.</exception>
     public ClusterPart Part(ClusterPartKind kind) =>
         Parts.FirstOrDefault(part => part.Kind == kind)
         ?? throw new ArgumentException($"There is no part {kind}.", nameof(kind));
 
-    /// <summary>Connects to the four services, reads them once, and closes the connections.</summary>
-    /// <param name="options">
-    /// How to connect to each; <see langword="null"/> for the defaults. Only what is common to all services counts.
-    /// </param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <returns>The view. A service that cannot be reached is a missing part, and not an exception.</returns>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <summary>
+    /// Reads a view of the cluster. The method connects to corosync's quorum, votequorum, cmap and cfg services, reads
+    /// each of them once, and closes the connections.
+    /// </summary>
+    /// <param name="options">The options for all four connections, or <see langword="null"/> for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>
+    /// The view. A service that cannot be read causes no exception, and is listed in <see cref="Missing"/> instead.
+    /// </returns>
+    /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
+    /// <remarks>
+    /// If you pass a type derived from <see cref="CorosyncConnectionOptions"/>, its additional properties are ignored,
+    /// apart from <see cref="QuorumConnectionOptions.Model"/>, <see cref="QuorumConnectionOptions.FallBackToV0"/> and
+    /// <see cref="QuorumConnectionOptions.AssumeModelV1"/>, which apply to the quorum service.
+    /// </remarks>
     public static async ValueTask<ClusterView> ReadAsync(
         CorosyncConnectionOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -120,17 +154,18 @@ public sealed record ClusterView
     }
 }
 
-/// <summary>One node of a <see cref="ClusterView"/>. Immutable.</summary>
+/// <summary>An immutable description of one node in a <see cref="ClusterView"/>.</summary>
 public sealed record ClusterNode
 {
     /// <summary>The node's id.</summary>
     public NodeId Id { get; init; }
 
-    /// <summary>Whether it is the node whose corosync was asked.</summary>
+    /// <summary>Whether this is the node from which the view was read.</summary>
     public bool IsLocal { get; init; }
 
     /// <summary>
-    /// Its name in corosync.conf; <see langword="null"/> without one, or when the configuration is missing.
+    /// The node's name in corosync.conf, or <see langword="null"/> if it has no name or corosync's configuration could
+    /// not be read.
     /// </summary>
     public string? Name { get; init; }
 
@@ -140,24 +175,34 @@ public sealed record ClusterNode
     /// </summary>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
-    /// <summary>Its votes; <see langword="null"/> when votequorum does not know the node, or is missing.</summary>
+    /// <summary>
+    /// The number of votes that the node has. The value is <see langword="null"/> if corosync's votequorum service does
+    /// not know the node or could not be read.
+    /// </summary>
     public uint? Votes { get; init; }
 
     /// <summary>
-    /// What votequorum reports about the node. The flags from <see cref="VoteQuorumFlags.DeviceRegistered"/> on say
-    /// what its quorum device does. <see langword="null"/> whenever <see cref="Votes"/> is.
+    /// The flags that corosync's votequorum service reports for the node. The value is <see langword="null"/> if that
+    /// service does not know the node or could not be read.
     /// </summary>
+    /// <remarks>
+    /// The flags whose names begin with <c>Device</c>, such as <see cref="VoteQuorumFlags.DeviceRegistered"/>, describe
+    /// the quorum device on that node.
+    /// </remarks>
     public VoteQuorumFlags? VoteFlags { get; init; }
 
-    /// <summary>Whether it is a member.</summary>
+    /// <summary>Indicates whether the node is currently a member of the cluster, as seen from the local node.</summary>
     public ClusterNodeState State { get; init; }
 
     /// <summary>
-    /// Whether a link to it works; <see langword="null"/> when the links are missing. The local node is reachable.
+    /// Whether at least one network link from the local node to this node works, or <see langword="null"/> if the
+    /// status of the links could not be read. The local node itself counts as reachable.
     /// </summary>
     public bool? IsReachable { get; init; }
 
-    /// <summary>The links to it; <see langword="null"/> when they are missing.</summary>
+    /// <summary>
+    /// The network links from the local node to this node, or <see langword="null"/> if their status could not be read.
+    /// </summary>
     public IReadOnlyList<CfgLink>? Links { get; init; }
 
     // Its addresses as corosync.conf spells them. cfg reports a link-local address without its zone.
@@ -167,34 +212,46 @@ public sealed record ClusterNode
     internal LinkFault? LinkFault { get; init; }
 }
 
-/// <summary>Whether a node of a <see cref="ClusterView"/> is a member.</summary>
+/// <summary>
+/// Indicates whether a node in a <see cref="ClusterView"/> is currently a member of the cluster, as seen from the local
+/// node.
+/// </summary>
 public enum ClusterNodeState
 {
-    /// <summary>No service has answered.</summary>
+    /// <summary>
+    /// It is not known whether the node is a member, because neither corosync's quorum service nor its votequorum
+    /// service could be read.
+    /// </summary>
     Unknown = 0,
 
-    /// <summary>The node is a member of the partition that this node is in.</summary>
+    /// <summary>The node is in the same membership as the local node.</summary>
     Member = 1,
 
-    /// <summary>The node is not a member. It is down, cut off, or was never seen.</summary>
+    /// <summary>The node is not a member. It is down, is cut off from the local node, or has never joined.</summary>
     Absent = 2,
 
-    /// <summary>The node is a member and is shutting down cleanly.</summary>
+    /// <summary>
+    /// The node is still a member, but is shutting down cleanly. corosync reports this only briefly, and only with its
+    /// option <c>allow_downscale</c>.
+    /// </summary>
     Leaving = 3,
 }
 
-/// <summary>The votes of the partition that this node is in. Immutable.</summary>
-/// <param name="Expected">The expected votes, as this node has them.</param>
-/// <param name="HighestExpected">The highest expected votes that any member has.</param>
-/// <param name="Total">The votes of the members, and of the quorum device if it casts them.</param>
-/// <param name="Quorum">The votes that are needed.</param>
-/// <param name="Flags">The flags, with bits that this library does not know.</param>
-/// <param name="DeviceVotes">The votes of the quorum device; 0 when there is none.</param>
-/// <param name="DeviceName">The name of the quorum device; empty when there is none.</param>
+/// <summary>The vote counts of the membership that the local node belongs to. Instances are immutable.</summary>
+/// <param name="Expected">The number of votes that the local node expects the whole cluster to have.</param>
+/// <param name="HighestExpected">The highest number of expected votes on any member.</param>
+/// <param name="Total">The sum of the members' votes, plus the quorum device's votes if it casts them.</param>
+/// <param name="Quorum">The number of votes needed for quorum.</param>
+/// <param name="Flags">
+/// The flags that corosync's votequorum service reports. They can include bits that <see cref="VoteQuorumFlags"/> does
+/// not define.
+/// </param>
+/// <param name="DeviceVotes">The number of votes that the quorum device has, or 0 if there is no device.</param>
+/// <param name="DeviceName">The name of the quorum device, or an empty string if there is no device.</param>
 /// <remarks>
-/// During a change of membership these are the old values, and so is the flag for quorate. To find out whether the node
-/// may act, use <see cref="ClusterView.Quorate"/>, or better a <see cref="QuorumMonitor"/>. Source:
-/// votequorum_getinfo(3).
+/// During a membership change, corosync still reports the previous values, including the flag
+/// <see cref="VoteQuorumFlags.Quorate"/>. To find out whether the node may act, use a <see cref="QuorumMonitor"/>, or
+/// at least <see cref="ClusterView.Quorate"/>. The values are those of votequorum_getinfo(3).
 /// </remarks>
 public sealed record ClusterVotes(
     uint Expected,
@@ -215,43 +272,59 @@ public sealed record ClusterVotes(
         info.DeviceName ?? "");
 }
 
-/// <summary>One part of a <see cref="ClusterView"/>: when it was read, or why it is missing. Immutable.</summary>
-/// <param name="Kind">What the part describes.</param>
+/// <summary>
+/// Indicates when the data from one corosync service was read, or why it could not be read. That data is one part of a
+/// <see cref="ClusterView"/> or a <see cref="QuorumSnapshot"/>. Instances are immutable.
+/// </summary>
+/// <param name="Kind">The kind of data that was requested.</param>
 /// <param name="ReadAt">
-/// When reading it began. What it says was true then or later. <see langword="null"/> when it is missing.
+/// The time at which the library started to read the data, or <see langword="null"/> if the data is missing. The data
+/// was correct at that time or later.
 /// </param>
-/// <param name="Error">Why it is missing, or why only a part of it is there; otherwise <see langword="null"/>.</param>
+/// <param name="Error">
+/// The error that kept some or all of the data from being read, or <see langword="null"/> if there was no error.
+/// </param>
 public sealed record ClusterPart(
     ClusterPartKind Kind,
     DateTimeOffset? ReadAt,
     [property: JsonConverter(typeof(ErrorJsonConverter<QuorumException>))] QuorumException? Error)
 {
-    /// <summary>Whether the part could not be read.</summary>
+    /// <summary>
+    /// Whether the data from this corosync service is missing, because it could not be read or has not been read yet.
+    /// </summary>
     public bool IsMissing => ReadAt is null;
 
-    /// <summary>How old the part is.</summary>
-    /// <param name="now">The present time, by the clock that the view was made with.</param>
-    /// <returns>The age; <see langword="null"/> when the part is missing.</returns>
+    /// <summary>Returns how long ago the data from this corosync service was read.</summary>
+    /// <param name="now">The current time, from the same clock that the view or snapshot was read with.</param>
+    /// <returns>The age of the data, or <see langword="null"/> if the data is missing.</returns>
     public TimeSpan? AgeAt(DateTimeOffset now) => now - ReadAt;
 }
 
 /// <summary>
-/// What a part of a <see cref="ClusterView"/> describes. Each part comes from one of corosync's services.
+/// Identifies a part of a <see cref="ClusterView"/>. Each part comes from a different corosync service.
 /// </summary>
 public enum ClusterPartKind
 {
-    /// <summary>Not set.</summary>
+    /// <summary>No part is specified.</summary>
     None = 0,
 
-    /// <summary>Quorum, the ring and the members, from the quorum service.</summary>
+    /// <summary>The quorum state, the ring id and the members, which come from corosync's quorum service.</summary>
     Quorum = 1,
 
-    /// <summary>Votes, from votequorum. It does not exist without a quorum provider.</summary>
+    /// <summary>
+    /// The votes, which come from corosync's votequorum service. That service exists only if corosync has a quorum
+    /// provider.
+    /// </summary>
     Votes = 2,
 
-    /// <summary>The name of the cluster and its configured nodes, from cmap.</summary>
+    /// <summary>
+    /// The cluster's name and its configured nodes, which come from corosync's configuration service (cmap).
+    /// </summary>
     Configuration = 3,
 
-    /// <summary>Addresses and links, from cfg. Links need corosync 3.1.1.</summary>
+    /// <summary>
+    /// The nodes' addresses and network links, which come from corosync's cfg service. The status of the links is
+    /// available only with corosync 3.1.1 or later.
+    /// </summary>
     Links = 4,
 }

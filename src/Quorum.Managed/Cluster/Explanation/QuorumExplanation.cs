@@ -3,13 +3,23 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// Why the nodes of a <see cref="ClusterView"/> are quorate or not, what brings quorum back, and which nodes may leave.
-/// Immutable.
+/// Explains why the members in a <see cref="ClusterView"/> are or are not quorate, what would restore quorum, and which
+/// nodes can leave without a loss of quorum. Instances are immutable.
 /// </summary>
 /// <remarks>
-/// Use it to inform people and to plan work. Whether a workload may run now is a question for
-/// <see cref="QuorumMonitor"/>. If an option of votequorum or a quorum device leaves the answer open, it is unknown
-/// here too, and never a yes. Source: votequorum(5); protocol-docs/daemon-behaviour.md, "Who is quorate".
+/// <para>
+/// Use it to inform people and to plan maintenance. To decide whether work may run now, use a
+/// <see cref="QuorumMonitor"/>. If a votequorum option or a quorum device makes an outcome uncertain, the explanation
+/// reports it as unknown, and never as quorate.
+/// </para>
+/// <para>
+/// Some views cannot be explained, for example because the votes could not be read or were changing. <see cref="Text"/>
+/// then gives the reason, and the other properties are <see langword="null"/> or empty.
+/// </para>
+/// <para>
+/// The rules are those of votequorum(5). See also protocol-docs/daemon-behaviour.md, "Who is quorate", in the
+/// repository.
+/// </para>
 /// </remarks>
 public sealed class QuorumExplanation
 {
@@ -43,47 +53,75 @@ public sealed class QuorumExplanation
     }
 
     /// <summary>
-    /// How many votes can go before quorum is lost. A negative number means that there is no quorum, and says how many
-    /// votes are missing. <see langword="null"/> when the votes are not known.
+    /// The number of votes that the members can lose and still have quorum. A negative number means that they have no
+    /// quorum, and shows how many votes they lack. The value is <see langword="null"/> if the votes are not known or
+    /// were changing.
     /// </summary>
+    /// <remarks>
+    /// A value of zero or more does not prove that the members are quorate. Use <see cref="ClusterView.Quorate"/> for
+    /// that.
+    /// </remarks>
     public int? VotesToSpare { get; }
 
-    /// <summary>The configured nodes that are not members.</summary>
+    /// <summary>The nodes that are listed in corosync.conf but are not currently members.</summary>
+    /// <remarks>
+    /// The list is also empty if the view cannot be explained, for example because the votes could not be read.
+    /// <see cref="Text"/> then gives the reason.
+    /// </remarks>
     public NodeList Absent { get; }
 
     /// <summary>
-    /// Which absent nodes bring quorum back when they return. Each entry is a smallest set that is enough. The smallest
-    /// sets come first, and at most 32 are listed. Empty while there is quorum, and when no return would be enough.
+    /// The sets of absent nodes whose return would restore quorum. Any one set is enough, and contains no node that is
+    /// not needed.
     /// </summary>
+    /// <remarks>
+    /// The smallest sets come first, and at most 32 are listed. The list is empty if the members are quorate, if no set
+    /// is certain to be enough, or if the votes are not known or were changing.
+    /// </remarks>
     public IReadOnlyList<NodeList> WaysBack { get; } = [];
 
     /// <summary>
-    /// Whether the members have the majority of corosync.conf's votes, as <see cref="QuorumSnapshot.IsExclusive"/>.
-    /// <see langword="null"/> without quorum, and when corosync.conf's votes are not known.
+    /// Whether the members hold a majority of the votes configured in corosync.conf. The value is
+    /// <see langword="null"/> if the members are not quorate, or if the votes are not known.
     /// </summary>
     /// <remarks>
-    /// Only one side is exclusive, but an option such as <c>two_node</c> can keep another side quorate beside it.
-    /// <see cref="Text"/> then says so.
+    /// The rule is the same as for <see cref="QuorumSnapshot.IsExclusive"/>. Only one side of a network partition can
+    /// hold this majority, but an option such as <c>two_node</c> can keep another side quorate as well.
+    /// <see cref="Text"/> warns of that case.
     /// </remarks>
     public bool? IsExclusive { get; }
 
-    /// <summary>What the quorum device does, in a sentence; <see langword="null"/> without a device.</summary>
+    /// <summary>
+    /// A sentence that describes the state of the quorum device. The value is <see langword="null"/> if the cluster has
+    /// no quorum device, or if the votes are not known.
+    /// </summary>
     public string? Device { get; }
 
     /// <summary>
-    /// All of it in a few sentences, for example <c>1 of 3 votes, 1 short. node2 and node3 are absent; either one
-    /// brings quorum back.</c> It also names each setting that allows a split brain, and says how to remove it.
+    /// The whole explanation of the cluster's quorum in a few sentences, such as "1 of 3 votes, 1 short. node2 and
+    /// node3 are absent; either one brings quorum back."
     /// </summary>
+    /// <remarks>
+    /// If the configuration has unsafe settings that allow a split brain, the text also names each of them and says how
+    /// to remove it.
+    /// </remarks>
     public string Text { get; }
 
     /// <summary>
-    /// The command of corosync that gives quorum to these nodes without the others, with the condition under which it
-    /// is safe. <see langword="null"/> if no command helps, and beside a quorum device, whose vote the other side may
-    /// have. This library never runs it.
+    /// Advice for an administrator whose nodes have lost quorum, or <see langword="null"/> if there is none. It usually
+    /// gives the corosync command that makes the current members quorate without the absent nodes, and says when that
+    /// is safe. This library never runs the command.
     /// </summary>
     /// <remarks>
-    /// If this node can see why it is alone, such as its own address, the absent nodes are probably running. The text
-    /// then names that reason and what to check, and warns against forcing quorum.
+    /// <para>
+    /// No command is suggested if the members are quorate or if no command would help. None is suggested in a cluster
+    /// with a quorum device either, because the other side of a network partition may have the device's vote.
+    /// </para>
+    /// <para>
+    /// If the view shows why this node cannot reach the others, such as a wrong address in its configuration, the
+    /// absent nodes are probably running. The advice then names that cause, says what to check, and warns against
+    /// forcing quorum.
+    /// </para>
     /// </remarks>
     public string? Remedy { get; }
 
@@ -96,11 +134,15 @@ public sealed class QuorumExplanation
     // Whether there are votes enough, and only wait_for_all keeps this side from quorum.
     internal bool IsWaitingAlone => _count is { Waits: true } count && count.Total >= count.Needed;
 
-    /// <summary>Whether the other members stay quorate when these nodes leave.</summary>
-    /// <param name="nodes">Nodes of the view. Those that are absent already change nothing.</param>
-    /// <returns>The answer, with its reason.</returns>
-    /// <exception cref="ArgumentNullException"><paramref name="nodes"/> is null.</exception>
-    /// <exception cref="ArgumentException">A node is not in the view.</exception>
+    /// <summary>
+    /// Predicts whether the remaining members would stay quorate if the given nodes left the cluster.
+    /// </summary>
+    /// <param name="nodes">
+    /// The ids of the nodes that would leave. Nodes that are already absent make no difference.
+    /// </param>
+    /// <returns>The prediction and the reason for it.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="nodes"/> is <see langword="null"/>.</exception>
+    /// <exception cref="ArgumentException">One of the nodes is not in <see cref="ClusterView.Nodes"/>.</exception>
     public QuorumForecast Without(IEnumerable<NodeId> nodes)
     {
         ArgumentNullException.ThrowIfNull(nodes);
@@ -126,7 +168,7 @@ public sealed class QuorumExplanation
     }
 }
 
-/// <summary>Whether a cluster stays quorate without some of its nodes. Immutable.</summary>
+/// <summary>An immutable prediction of whether a cluster would stay quorate without some of its nodes.</summary>
 public sealed class QuorumForecast
 {
     internal QuorumForecast(bool? staysQuorate, string text)
@@ -136,12 +178,25 @@ public sealed class QuorumForecast
     }
 
     /// <summary>
-    /// <see langword="true"/> when the other members certainly stay quorate, whether the nodes leave together or one
-    /// after another; <see langword="false"/> when they lose quorum, or have none now; <see langword="null"/> when that
-    /// is not known, or when only a setting that allows a split brain would keep them quorate.
+    /// Whether the remaining members would stay quorate after the given nodes have left, or <see langword="null"/> if
+    /// that is uncertain.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The value is <see langword="true"/> only if the members stay quorate whether the nodes leave together or one
+    /// after another. It is <see langword="false"/> if the members would lose quorum, or have none now.
+    /// </para>
+    /// <para>
+    /// The value is <see langword="null"/> if only an unsafe setting that allows a split brain would keep the members
+    /// quorate. <c>two_node: 1</c> in a cluster of two nodes does not count as such a setting.
+    /// </para>
+    /// <para>
+    /// A prediction that depends on the vote of a quorum device holds for nodes that are stopped, but not for a network
+    /// partition.
+    /// </para>
+    /// </remarks>
     public bool? StaysQuorate { get; }
 
-    /// <summary>The answer and its reason in a sentence.</summary>
+    /// <summary>A short text for display that says whether the cluster would stay quorate, and why.</summary>
     public string Text { get; }
 }
