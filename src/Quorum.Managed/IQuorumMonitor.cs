@@ -1,79 +1,131 @@
 namespace Quorum.Managed;
 
 /// <summary>
-/// The part of <see cref="QuorumMonitor"/> that your code needs. Depend on this interface, so that a test can replace
-/// the monitor with a <c>FakeQuorumMonitor</c> of the package Quorum.Managed.Testing.
+/// Reports whether this node is quorate, and runs your work only while the node has quorum. Depend on this interface
+/// instead of <see cref="QuorumMonitor"/>, so that tests can substitute a <c>FakeQuorumMonitor</c> from the package
+/// Quorum.Managed.Testing.
 /// </summary>
 /// <remarks>
-/// All members are thread-safe. Starting and disposing are for the owner of the monitor. If a .NET host has created the
-/// monitor and does not run yet, the methods that wait or watch start the monitor.
+/// <para>All members are thread-safe.</para>
+/// <para>
+/// The code that creates the monitor also starts and disposes it, so this interface has no methods for that. A monitor
+/// that a .NET host creates starts with the host, or earlier if you call one of its asynchronous methods. If you create
+/// a <see cref="QuorumMonitor"/> yourself, you must call <see cref="QuorumMonitor.Start"/>.
+/// </para>
 /// </remarks>
 public interface IQuorumMonitor
 {
-    /// <summary>Raised for each new <see cref="QuorumSnapshot.Version"/>, in order, one at a time.</summary>
+    /// <summary>
+    /// Raised when the monitor's snapshot changes, for example because the state, the members or the error changed.
+    /// Events are raised in order, one at a time.
+    /// </summary>
+    /// <remarks>
+    /// A <see cref="QuorumMonitor"/> raises the event for each new <see cref="QuorumSnapshot.Version"/>, but not when
+    /// it merely renews a lease or corosync confirms the same state again.
+    /// </remarks>
     event EventHandler<QuorumSnapshot>? Changed;
 
-    /// <summary>The monitor's name.</summary>
+    /// <summary>The name that identifies the monitor in metrics and traces.</summary>
     string Name { get; }
 
-    /// <summary>The state of this node now. Reading it never waits.</summary>
+    /// <summary>
+    /// A snapshot of this node's current quorum state. Reading this property never waits for corosync.
+    /// </summary>
     QuorumSnapshot Current { get; }
 
     /// <summary>
-    /// Is cancelled when <see cref="Current"/> stops saying <see cref="QuorumState.Quorate"/>. When this node is not
-    /// quorate, the token is already cancelled.
+    /// A cancellation token that is cancelled when this node loses quorum or its state becomes
+    /// <see cref="QuorumState.Unknown"/>. If the node is not quorate now, the token is already cancelled.
     /// </summary>
+    /// <remarks>
+    /// There is a new token each time the node becomes quorate, so read this property again for each operation.
+    /// </remarks>
     CancellationToken QuorumLost { get; }
 
     /// <summary>
-    /// How much of the lease is left. <see langword="null"/> means that there is no lease, so do not write. With
-    /// <see cref="QuorumAssurance.Live"/> it is always <see langword="null"/>.
+    /// The time left until this node's lease expires, or <see langword="null"/> if it has no lease. A
+    /// <see cref="QuorumMonitor"/> has leases only with <see cref="QuorumAssurance.Leased"/>.
     /// </summary>
     /// <remarks>
-    /// Before a step that must not outlive the lease, wait until there is time for it: <see cref="WaitForLeaseAsync"/>.
+    /// If you rely on leases, do not write shared data while the value is <see langword="null"/>. Before an operation
+    /// that must finish within the lease, call <see cref="WaitForLeaseAsync"/>.
     /// </remarks>
     TimeSpan? LeaseRemaining { get; }
 
     /// <summary>
-    /// The time since the last answered request was sent; <see langword="null"/> before the first.
+    /// The time since corosync last confirmed whether this node is quorate, or <see langword="null"/> if it has not
+    /// done so yet.
     /// </summary>
+    /// <remarks>
+    /// The time is measured from when the monitor sent its request, not from when the answer arrived.
+    /// </remarks>
     TimeSpan? ConfirmationAge { get; }
 
-    /// <summary>Returns the present snapshot, and then each change.</summary>
-    /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <returns>The snapshots. A reader that lags misses older ones, never the newest.</returns>
+    /// <summary>Returns the current snapshot, and then a new snapshot after each change.</summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <returns>
+    /// A sequence of snapshots that ends when the monitor is disposed. A slow reader can miss snapshots, but always
+    /// gets the newest one.
+    /// </returns>
+    /// <exception cref="OperationCanceledException">The enumeration was cancelled.</exception>
+    /// <remarks>
+    /// If you created a <see cref="QuorumMonitor"/> yourself, it reports no changes until you call
+    /// <see cref="QuorumMonitor.Start"/>.
+    /// </remarks>
     IAsyncEnumerable<QuorumSnapshot> WatchAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Waits until this node is quorate.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The snapshot that says quorate.</returns>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A snapshot whose state is <see cref="QuorumState.Quorate"/>.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The monitor was disposed before this node was quorate.</exception>
+    /// <remarks>
+    /// The wait has no timeout. If you created a <see cref="QuorumMonitor"/> yourself, call
+    /// <see cref="QuorumMonitor.Start"/>, or this method waits forever.
+    /// </remarks>
     Task<QuorumSnapshot> WaitForQuorumAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Waits until more than this time is left of the lease. While all is well it returns at once.
+    /// Waits until the time left on this node's lease is longer than <paramref name="step"/>. Call it before an
+    /// operation that cannot be cancelled and must finish before the lease expires.
     /// </summary>
-    /// <param name="step">The longest time that the next step of your work takes.</param>
-    /// <param name="quorumLost">Ends the wait: the token of your work.</param>
-    /// <returns>Completes when the step may begin.</returns>
+    /// <param name="step">The longest time that the operation can take.</param>
+    /// <param name="quorumLost">Cancels the wait. Pass the cancellation token that your work was given.</param>
+    /// <returns>A task that completes when the operation may begin.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The step is longer than what a lease has left just before it is renewed, or the monitor has no leases.
+    /// The monitor is a <see cref="QuorumMonitor"/> that does not use <see cref="QuorumAssurance.Leased"/>, or
+    /// <paramref name="step"/> is too long for this cluster. It must be shorter than the time left on a lease just
+    /// before each renewal.
     /// </exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="step"/> is negative.</exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
+    /// <remarks>
+    /// On a healthy cluster, the method returns immediately. While this node has no lease, it keeps waiting. If you
+    /// created a <see cref="QuorumMonitor"/> yourself, it gets no lease until you call
+    /// <see cref="QuorumMonitor.Start"/>.
+    /// </remarks>
     Task WaitForLeaseAsync(TimeSpan step, CancellationToken quorumLost) =>
         StepTime.WaitForLeaseAsync(this, step, quorumLost);
 
     /// <summary>
-    /// Runs work while this node is quorate. See <see cref="QuorumMonitor.RunWhileQuorateAsync"/> for the exceptions.
+    /// Runs your work while this node is quorate. The work is cancelled when quorum is lost or the state becomes
+    /// unknown. By default, it starts again when quorum returns.
     /// </summary>
-    /// <param name="work">The work. Its token is cancelled on loss of quorum.</param>
-    /// <param name="options">Grace, settle time and restart; <see langword="null"/> for the defaults.</param>
-    /// <param name="cancellationToken">Ends the work and the wait for quorum.</param>
+    /// <param name="work">
+    /// The work to run. It receives a cancellation token, and should stop promptly when that token is cancelled.
+    /// </param>
+    /// <param name="options">
+    /// Options that control how the work is started and stopped, or <see langword="null"/> for the defaults.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the work and the wait for quorum.</param>
     /// <returns>
-    /// <see langword="true"/> when the work ran to its end; <see langword="false"/> when quorum was lost and
-    /// <see cref="RunWhileQuorateOptions.Restart"/> is off.
+    /// <see langword="true"/> if the work completed without being cancelled. <see langword="false"/> if the monitor
+    /// cancelled the work and <see cref="RunWhileQuorateOptions.Restart"/> is off.
     /// </returns>
+    /// <remarks>
+    /// If you created a <see cref="QuorumMonitor"/> yourself, call <see cref="QuorumMonitor.Start"/>, or this method
+    /// waits forever. For the exceptions and further details, see <see cref="QuorumMonitor.RunWhileQuorateAsync"/>.
+    /// </remarks>
     Task<bool> RunWhileQuorateAsync(
         Func<CancellationToken, Task> work,
         RunWhileQuorateOptions? options = null,

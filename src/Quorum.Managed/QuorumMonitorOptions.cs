@@ -1,130 +1,188 @@
 namespace Quorum.Managed;
 
-/// <summary>How a <see cref="QuorumMonitor"/> works. Immutable; checked when a monitor is created.</summary>
+/// <summary>
+/// The options of a <see cref="QuorumMonitor"/>. They are immutable, and are validated when a monitor is created.
+/// </summary>
 public sealed record QuorumMonitorOptions
 {
     internal static readonly TimeSpan DefaultMaxStaleness = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Defaults to <c>default</c>. The name of this monitor in metrics and traces, as attribute
-    /// <c>quorum.monitor.name</c>. If several monitors with one name are running, <c>quorum.monitor.instance</c>
-    /// numbers them.
+    /// The name that identifies this monitor in metrics and traces. Defaults to <c>default</c>. Must not be empty.
     /// </summary>
+    /// <remarks>
+    /// The name is the value of the attribute <c>quorum.monitor.name</c>. If several monitors in a process have the
+    /// same name, the attribute <c>quorum.monitor.instance</c> gives each of them a number.
+    /// </remarks>
     public string Name { get; init; } = "default";
 
     /// <summary>
-    /// Defaults to <see cref="QuorumConnectionOptions.Default"/>. How the daemon is reached. If the daemon does not
-    /// have model V1, the monitor uses V0, unless <see cref="QuorumConnectionOptions.FallBackToV0"/> forbids it. What
-    /// differs then is in
-    /// docs/compatibility.md, "Model V0". <see cref="CorosyncConnectionOptions.RequestTimeout"/> has no effect:
-    /// requests of a monitor time out after <see cref="MaxStaleness"/>.
-    /// </summary>
-    public QuorumConnectionOptions Connection { get; init; } = QuorumConnectionOptions.Default;
-
-    /// <summary>
-    /// Defaults to 2 s; from 10 ms to an hour. How old the daemon's last confirmation may be. When it is older, the
-    /// state is <see cref="QuorumState.Unknown"/>.
+    /// The options with which the monitor connects to corosync. Defaults to <c>new QuorumConnectionOptions()</c>.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// If the daemon hangs, the monitor can say "quorate" for this long although it is no longer true. A smaller value
-    /// is safer, but on a loaded machine the state is then Unknown more often.
+    /// The monitor ignores <see cref="CorosyncConnectionOptions.RequestTimeout"/>. Its requests time out after
+    /// <see cref="MaxStaleness"/> instead.
     /// </para>
     /// <para>
-    /// Keep it below twice corosync's token timeout (<c>totem.token</c>; 1 s or 3 s unless configured). If a node is
-    /// cut off because its daemon hangs, the node then says Unknown before the other nodes can form a quorate
-    /// partition.
+    /// corosync before 3.1 has only the older version of the quorum API, model V0. The monitor then falls back to that
+    /// model, unless you set <see cref="QuorumConnectionOptions.FallBackToV0"/> to <see langword="false"/>. For the
+    /// differences, see docs/compatibility.md, "Model V0", in the repository.
+    /// </para>
+    /// </remarks>
+    public QuorumConnectionOptions Connection { get; init; } = QuorumConnectionOptions.Default;
+
+    /// <summary>
+    /// The maximum age of corosync's last confirmation that this node is or is not quorate. If the confirmation is
+    /// older, the state becomes <see cref="QuorumState.Unknown"/>. Defaults to 2 s. Must be between 10 ms and one hour.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// If corosync hangs, the monitor can keep reporting <see cref="QuorumState.Quorate"/> for this long, even if the
+    /// node has lost quorum. A smaller value is safer, but makes the state unknown more often on a busy machine.
     /// </para>
     /// <para>
-    /// With a quorum device, keep it above the time that the device takes to vote: 5 s fits corosync's own timing with
-    /// two nodes. See docs/monitor.md, "Quorum device".
+    /// Keep the value below twice corosync's totem token timeout (<c>totem.token</c>, by default 3 s, or 1 s before
+    /// corosync 3.1). If corosync hangs on this node, the state then becomes unknown before the other nodes can form a
+    /// quorate membership without this node.
+    /// </para>
+    /// <para>
+    /// If the cluster has a quorum device, keep the value above the time that the device takes to vote. With two nodes
+    /// at corosync's default timing, use 5 s. See docs/monitor.md, "Quorum device", in the repository. Before corosync
+    /// 3.1, keep the value short instead, because the monitor cannot see that the vote is pending.
     /// </para>
     /// </remarks>
     public TimeSpan MaxStaleness { get; init; } = DefaultMaxStaleness;
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: a quarter of <see cref="MaxStaleness"/>. At least 1 ms, and below
-    /// <see cref="MaxStaleness"/>. How often the daemon is asked while it sends no notifications:
-    /// with <see cref="QuorumAssurance.Live"/> every 500 ms at least. An answer costs the daemon microseconds.
+    /// How often the monitor asks corosync for the state while no notifications arrive. Defaults to
+    /// <see langword="null"/>, which means a quarter of <see cref="MaxStaleness"/>. Must be at least 1 ms and less than
+    /// <see cref="MaxStaleness"/>.
     /// </summary>
+    /// <remarks>
+    /// The monitor may ask more often. With <see cref="QuorumAssurance.Live"/>, the interval is at most 500 ms, unless
+    /// <see cref="RecoverySettleTime"/> is set. It is also at most 500 ms while the monitor has a lease. A request
+    /// costs corosync only microseconds.
+    /// </remarks>
     public TimeSpan? ProbeInterval { get; init; }
 
     /// <summary>
-    /// Defaults to <see cref="QuorumAssurance.Live"/>. How much proof the monitor needs before it believes the daemon's
-    /// "quorate".
+    /// Specifies what the monitor verifies before it trusts corosync's answer that this node is quorate. Defaults to
+    /// <see cref="QuorumAssurance.Live"/>.
     /// </summary>
     public QuorumAssurance Assurance { get; init; } = QuorumAssurance.Live;
 
     /// <summary>
-    /// Defaults to 100 ms; from zero to a minute. How much earlier a lease ends than corosync's consensus timeout would
-    /// allow. Only <see cref="QuorumAssurance.Leased"/> uses it.
+    /// The safety margin by which each lease is shortened. It applies only to <see cref="QuorumAssurance.Leased"/>.
+    /// Defaults to 100 ms. Must be between zero and one minute.
     /// </summary>
     /// <remarks>
-    /// It covers what the lease cannot see: clocks that run at different rates, and the time between the end of the
-    /// lease and the moment at which this process acts on it. A larger value leaves less time for the work to stop, and
-    /// makes pauses longer. If the value leaves no time for a lease, the state is Unknown, with an error.
+    /// <para>
+    /// A lease lasts for corosync's consensus timeout (<c>totem.consensus</c>) minus this margin. The margin allows for
+    /// clocks that run at different rates, and for the time that this process needs to react when the lease expires.
+    /// </para>
+    /// <para>
+    /// A larger margin leaves your work less time to stop, and lengthens the interruption when another node fails. If
+    /// the margin leaves too little time for a lease, the state is <see cref="QuorumState.Unknown"/>, and
+    /// <see cref="QuorumSnapshot.Error"/> explains why.
+    /// </para>
     /// </remarks>
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: see remarks. From zero to an hour. How long the monitor waits before it
-    /// believes the daemon's "quorate" again, after a silence of more than <see cref="MaxStaleness"/>.
+    /// A fixed time for which the monitor waits before it reports <see cref="QuorumState.Quorate"/> again, after it has
+    /// had no answer from corosync for longer than <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>,
+    /// which lets <see cref="Assurance"/> decide when corosync can be trusted again. Must be between zero and one hour.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// After a stall, a daemon gives outdated answers until it learns that the cluster carried on without it. Without a
-    /// value, <see cref="QuorumAssurance.Live"/> believes the daemon if corosync's record of stalls shows no recent
-    /// one. If that record cannot be read, the monitor waits for corosync's token and consensus timeouts and one
-    /// second, or for 30 s if these cannot be read either.
+    /// After corosync has hung or been paused, its answers can be outdated until it learns that the other nodes have
+    /// continued without it.
     /// </para>
     /// <para>
-    /// With a value, only the time counts. If the value is shorter than the token and consensus timeouts together, the
-    /// monitor can believe an outdated answer. It also overlooks a stall that ended while it had no connection: a
-    /// restart of corosync does not begin the time. With zero, and with <see cref="QuorumAssurance.None"/> and no
-    /// value, it believes the daemon at once.
+    /// By default, a monitor with <see cref="QuorumAssurance.Live"/> trusts corosync if corosync's statistics show no
+    /// recent pause. If the statistics cannot be read, the monitor waits for the sum of corosync's totem token timeout
+    /// and consensus timeout, plus one second. If those timeouts cannot be read either, it waits for 30 s. With
+    /// <see cref="QuorumAssurance.None"/> the monitor does not wait by default, and with
+    /// <see cref="QuorumAssurance.Leased"/> it waits only for a lease.
+    /// </para>
+    /// <para>
+    /// If you set a value, the monitor no longer checks the statistics for pauses, and zero means that it does not wait
+    /// at all. A value shorter than the sum of the two timeouts can make the monitor trust an outdated answer. The
+    /// monitor also overlooks a pause that ended while it was disconnected, because reconnecting, such as after a
+    /// restart of corosync, does not by itself start the wait.
     /// </para>
     /// </remarks>
     public TimeSpan? RecoverySettleTime { get; init; }
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. Whether snapshots have <see cref="QuorumSnapshot.Votes"/>, which come from
-    /// votequorum.
+    /// Whether the monitor also reads the cluster's votes and provides them in <see cref="QuorumSnapshot.Votes"/>.
+    /// Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
-    /// The votes are read over a connection of their own: at the start, whenever votequorum reports a change, and every
-    /// 5 s. If votequorum is silent, slow or refuses, the votes are missing, but neither the state nor the time at
-    /// which a loss is noticed depends on them. An answer may take <see cref="MaxStaleness"/>.
+    /// <para>
+    /// The monitor reads the votes from corosync's votequorum service, over a separate connection. It reads them when
+    /// it starts, whenever votequorum reports a change, and every 5 s. Each request times out after
+    /// <see cref="MaxStaleness"/>.
+    /// </para>
+    /// <para>
+    /// If votequorum does not answer in time or refuses the request, snapshots have no votes. That does not affect the
+    /// state, or how soon the monitor notices a loss of quorum.
+    /// </para>
     /// </remarks>
     public bool IncludeVotes { get; init; }
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. Whether snapshots have <see cref="QuorumSnapshot.Names"/>, which come from
-    /// cmap.
+    /// Whether the monitor also reads the names of the nodes and provides them in <see cref="QuorumSnapshot.Names"/>.
+    /// Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
-    /// They are read at the same times as the votes, and whenever the node list of the configuration changes. See
-    /// <see cref="IncludeVotes"/>.
+    /// <para>
+    /// The monitor reads the names from corosync's configuration service (cmap), over a separate connection. It reads
+    /// them when it starts, whenever the configured node list changes, and every 5 s. Each request times out after
+    /// <see cref="MaxStaleness"/>.
+    /// </para>
+    /// <para>
+    /// If cmap does not answer in time or refuses the request, snapshots have no names. That does not affect the state,
+    /// or how soon the monitor notices a loss of quorum.
+    /// </para>
     /// </remarks>
     public bool IncludeNames { get; init; }
 
     /// <summary>
-    /// Defaults to 100 ms; from 1 ms to an hour. The pause before the first attempt to reconnect. Each further pause is
-    /// twice as long, up to <see cref="ReconnectMaxDelay"/>. Each is shortened at random by up to a half.
+    /// How long the monitor waits before its first attempt to reconnect to corosync. Defaults to 100 ms. Must be
+    /// between 1 ms and one hour, and must not exceed <see cref="ReconnectMaxDelay"/>.
     /// </summary>
+    /// <remarks>
+    /// The delay doubles after each failed attempt, up to <see cref="ReconnectMaxDelay"/>. Each delay is randomly
+    /// shortened by up to half.
+    /// </remarks>
     public TimeSpan ReconnectDelay { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Defaults to 5 s; from <see cref="ReconnectDelay"/> to an hour. The longest pause between attempts to connect. It
-    /// is used at once after an error that is not transient, for example when the daemon refuses access.
+    /// The maximum delay between two attempts to connect to corosync. Defaults to 5 s. Must be between
+    /// <see cref="ReconnectDelay"/> and one hour.
     /// </summary>
+    /// <remarks>
+    /// After an error that is not transient, such as corosync refusing access, the monitor goes straight to this delay.
+    /// </remarks>
     public TimeSpan ReconnectMaxDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: such errors are ignored. Called with the exceptions of the handlers of
-    /// <see cref="QuorumMonitor.Changed"/>, of the callbacks registered at <see cref="QuorumMonitor.QuorumLost"/>, and
-    /// of work that <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has cancelled. It runs on the thread pool, or on
-    /// the thread that runs those callbacks. Must not throw.
+    /// A callback that receives exceptions from your code that the monitor cannot pass on to any caller. Defaults to
+    /// <see langword="null"/>, which ignores these exceptions.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// It receives the exceptions thrown by <see cref="QuorumMonitor.Changed"/> handlers, by callbacks registered on
+    /// <see cref="QuorumMonitor.QuorumLost"/>, and by work that <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has
+    /// already cancelled.
+    /// </para>
+    /// <para>
+    /// The callback must not throw. It runs on the thread pool, or on the thread that runs the cancellation token's
+    /// callbacks.
+    /// </para>
+    /// </remarks>
     public Action<Exception>? UnobservedError { get; init; }
 
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,
@@ -133,8 +191,11 @@ public sealed record QuorumMonitorOptions
 
     internal TimeSpan EffectiveProbeInterval => ProbeInterval ?? MaxStaleness / 4;
 
-    /// <summary>Checks each option's range and how the options fit together. A new monitor calls it.</summary>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <summary>
+    /// Checks that each option is within its range and consistent with the other options. The constructor of
+    /// <see cref="QuorumMonitor"/> calls this method.
+    /// </summary>
+    /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
     public void Validate()
     {
         if (!Enum.IsDefined(Assurance))
@@ -169,29 +230,54 @@ public sealed record QuorumMonitorOptions
     }
 }
 
-/// <summary>How much proof a <see cref="QuorumMonitor"/> needs before it believes the daemon's "quorate".</summary>
-/// <remarks>
-/// The promises and their limits are in docs/guarantees.md.
-/// </remarks>
+/// <summary>
+/// Specifies what a <see cref="QuorumMonitor"/> verifies before it trusts corosync's answer that this node is quorate.
+/// </summary>
+/// <remarks>For the guarantees and their limits, see docs/guarantees.md in the repository.</remarks>
 public enum QuorumAssurance
 {
     /// <summary>
-    /// Only the daemon's answer. After a stall the daemon is believed as soon as it answers again, although its answers
-    /// can be outdated for as long as the token and consensus timeouts together.
+    /// The monitor trusts corosync's answer without further checks, even if corosync has just recovered from a hang or
+    /// a pause.
     /// </summary>
+    /// <remarks>
+    /// After a hang or a pause, corosync's answers can be outdated for as long as its totem token timeout and consensus
+    /// timeout together. The monitor waits in that case only if you set
+    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// </remarks>
     None = 0,
 
     /// <summary>
-    /// The daemon's answer. After connecting and after a silence, the monitor believes "quorate" only if corosync's
-    /// record of stalls shows that the daemon has not stalled recently.
+    /// The monitor trusts corosync's answer once it has checked that the answer is not outdated because corosync
+    /// recently hung or was paused. This is the default.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The monitor checks corosync's statistics of its own pauses after connecting, and whenever answers resume after
+    /// an interruption. If the statistics cannot be read, or if you set
+    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/>, the monitor relies on waiting instead.
+    /// </para>
+    /// <para>
+    /// A node that is cut off from the others still reports <see cref="QuorumState.Quorate"/> until corosync notices
+    /// the network partition.
+    /// </para>
+    /// </remarks>
     Live = 1,
 
     /// <summary>
-    /// A "quorate" that expires at <see cref="QuorumSnapshot.LeaseEnd"/> and holds until then, even if this node is cut
-    /// off now. The leases of two nodes overlap only while each has the other among its members. The price: when
-    /// another node dies, this node says Unknown for some seconds, until it is known which of them was cut off. The
-    /// process also sends two short messages through the cluster, every 1.3 s on three nodes at default timing.
+    /// The monitor reports <see cref="QuorumState.Quorate"/> only while it has a lease, which is a permission that
+    /// expires unless it is renewed. Two sides of a network partition never have a lease at the same time.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// A lease is valid until <see cref="QuorumSnapshot.LeaseEnd"/>, even if this node is cut off in the meantime. Two
+    /// nodes have leases at the same time only while each of them counts the other as a member.
+    /// </para>
+    /// <para>
+    /// The drawback is that when another node fails, this node reports <see cref="QuorumState.Unknown"/> for several
+    /// seconds, until it is clear which of the two was cut off. To renew the lease, the process also sends two short
+    /// messages through the cluster, every 1.3 s on three nodes at default timing.
+    /// </para>
+    /// </remarks>
     Leased = 2,
 }

@@ -1,114 +1,143 @@
 namespace Quorum.Managed;
 
-/// <summary>What a <see cref="QuorumMonitor"/> says about this node.</summary>
+/// <summary>Whether this node is quorate, as reported by a <see cref="QuorumMonitor"/>.</summary>
 public enum QuorumState
 {
     /// <summary>
-    /// The state cannot be known: there is no daemon, no answer, or an answer that may be outdated. Act as if this node
-    /// were not quorate.
+    /// The monitor cannot tell whether this node may act, for example because corosync is not running, does not answer,
+    /// or may be giving outdated answers. Act as if this node were not quorate.
     /// </summary>
+    /// <remarks><see cref="QuorumSnapshot.UnknownReason"/> gives the reason.</remarks>
     Unknown = 0,
 
-    /// <summary>The daemon says that this node is not in a quorate partition.</summary>
+    /// <summary>corosync reports that this node does not have quorum.</summary>
     Inquorate = 1,
 
     /// <summary>
-    /// The daemon confirmed within <see cref="QuorumMonitorOptions.MaxStaleness"/> that this node is in a quorate
-    /// partition.
+    /// This node has quorum, and corosync has confirmed that within the last
+    /// <see cref="QuorumMonitorOptions.MaxStaleness"/>.
     /// </summary>
     Quorate = 2,
 }
 
-/// <summary>Why a <see cref="QuorumMonitor"/> says <see cref="QuorumState.Unknown"/>.</summary>
+/// <summary>The reason why a <see cref="QuorumMonitor"/> reports the state <see cref="QuorumState.Unknown"/>.</summary>
 public enum QuorumUnknownReason
 {
     /// <summary>The state is not <see cref="QuorumState.Unknown"/>.</summary>
     None = 0,
 
-    /// <summary><see cref="QuorumMonitor.Start"/> has not been called.</summary>
+    /// <summary>The monitor has not been started yet. See <see cref="QuorumMonitor.Start"/>.</summary>
     NotStarted = 1,
 
     /// <summary>
-    /// There is no connection. <see cref="QuorumSnapshot.Error"/> says why once an attempt has failed.
+    /// The monitor is not connected to corosync. If the connection was lost or an attempt to connect has failed,
+    /// <see cref="QuorumSnapshot.Error"/> gives the cause.
     /// </summary>
     Disconnected = 2,
 
-    /// <summary>The monitor is connected, and the daemon has not yet given its first answer.</summary>
+    /// <summary>
+    /// The monitor is connected, and is waiting for corosync to confirm the state. This happens right after connecting,
+    /// and also if the membership changes while the state is already unknown.
+    /// </summary>
     Starting = 3,
 
     /// <summary>
-    /// The daemon has confirmed nothing within <see cref="QuorumMonitorOptions.MaxStaleness"/>. The daemon or this
-    /// process has stalled.
+    /// corosync has not confirmed the state within the last <see cref="QuorumMonitorOptions.MaxStaleness"/>. Either
+    /// corosync or this process hung or was paused, or a membership change is taking longer than that.
     /// </summary>
     Stale = 4,
 
     /// <summary>
-    /// The daemon says quorate, and the monitor waits before it says so too. With <see cref="QuorumAssurance.Leased"/>
-    /// this is the normal wait for the first lease, at the start or in a new ring. After a time without answers, the
-    /// daemon's answer may be outdated, and <see cref="QuorumSnapshot.Error"/> says why once that is known. See
-    /// <see cref="QuorumMonitorOptions.Assurance"/>.
+    /// corosync reports that this node is quorate, but the monitor is still waiting until it can trust that answer.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// With <see cref="QuorumAssurance.Leased"/>, this is the normal wait for the first lease after connecting or after
+    /// a membership change.
+    /// </para>
+    /// <para>
+    /// The monitor also waits while corosync's answer may be outdated, which is possible after connecting and after a
+    /// time without answers. If it finds a cause, such as a pause of corosync, <see cref="QuorumSnapshot.Error"/>
+    /// describes it. See <see cref="QuorumMonitorOptions.Assurance"/>.
+    /// </para>
+    /// </remarks>
     Settling = 5,
 
     /// <summary>The monitor was disposed.</summary>
     Stopped = 6,
 
     /// <summary>
-    /// The daemon has no quorum provider, so it says quorate whatever happens. <see cref="QuorumSnapshot.Error"/> says
-    /// what to configure.
+    /// corosync has no quorum provider configured, so it would report this node as quorate whatever happens.
+    /// <see cref="QuorumSnapshot.Error"/> explains what to configure.
     /// </summary>
     NoQuorumProvider = 7,
 
     /// <summary>
-    /// The lease of <see cref="QuorumAssurance.Leased"/> has ended, and no message has come back to renew it. Another
-    /// node may have failed, or this node may be cut off; no node can know which until about the token timeout has
-    /// passed.
+    /// This node's lease expired before the monitor could renew it. Another node may have failed, this node may be cut
+    /// off, or this process may have been paused. Occurs only with <see cref="QuorumAssurance.Leased"/>.
     /// </summary>
+    /// <remarks>
+    /// The monitor renews its lease by sending messages through the cluster, and these have not come back in time. It
+    /// takes roughly corosync's totem token timeout before a node can tell whether it is the one that was cut off.
+    /// </remarks>
     LeaseExpired = 8,
 
     /// <summary>
-    /// <see cref="QuorumAssurance.Leased"/> is set, but this daemon's services or timing do not allow a lease.
-    /// <see cref="QuorumSnapshot.Error"/> says why and what to do.
+    /// The monitor uses <see cref="QuorumAssurance.Leased"/>, but corosync's services, configuration or timeouts do not
+    /// allow a lease. <see cref="QuorumSnapshot.Error"/> explains why, and what to do.
     /// </summary>
     LeaseUnavailable = 9,
 
     /// <summary>
-    /// Nodes have left, and the cluster's quorum device has not voted yet. The vote decides which side of a cut stays
-    /// quorate, and no side knows that before. See docs/monitor.md, "Quorum device".
+    /// Nodes have left the membership, and the cluster's quorum device has not voted yet. Until it has, neither side of
+    /// a network partition knows whether it stays quorate.
     /// </summary>
+    /// <remarks>See docs/monitor.md, "Quorum device", in the repository.</remarks>
     AwaitingDevice = 10,
 
     /// <summary>
-    /// <see cref="QuorumAssurance.Leased"/> is set, and the members do not have the majority of the votes that
-    /// corosync.conf gives, so there is no lease. <see cref="QuorumSnapshot.Error"/> says what decides then.
+    /// corosync reports that this node is quorate, but the monitor cannot get a lease, because the current members lack
+    /// a majority of the votes configured in corosync.conf. Occurs only with <see cref="QuorumAssurance.Leased"/>.
     /// </summary>
+    /// <remarks>
+    /// This happens, for example, in a two-node cluster that has lost a node. <see cref="QuorumSnapshot.Error"/> gives
+    /// the details.
+    /// </remarks>
     NotExclusive = 11,
 }
 
-/// <summary>What the "quorate" of a <see cref="QuorumSnapshot"/> rests on, besides the daemon's answer.</summary>
+/// <summary>The reason why a <see cref="QuorumMonitor"/> trusts corosync's answer that this node is quorate.</summary>
 public enum QuorumBasis
 {
     /// <summary>
-    /// Only the daemon's answer: there was no gap after which more proof was needed. Also the value while the state is
-    /// not quorate.
+    /// The monitor relies on corosync's answer alone, because it needed no further check. This is also the value
+    /// whenever the state is not <see cref="QuorumState.Quorate"/>.
     /// </summary>
     None = 0,
 
-    /// <summary>A lease: this process's own messages show that the totem token goes round.</summary>
+    /// <summary>
+    /// The monitor has a lease. Its own messages have come back through the cluster, which shows that corosync's totem
+    /// token was still being passed from member to member.
+    /// </summary>
     TokenCounter = 1,
 
     /// <summary>
-    /// After the last gap the token and consensus timeouts passed. By then a daemon knows the truth.
+    /// The monitor could not check whether corosync had been paused, so it waited until corosync's totem token timeout
+    /// and consensus timeout had both passed. By then, a pause can no longer make corosync's answer outdated.
     /// </summary>
     Timing = 2,
 
     /// <summary>
-    /// After the last gap a fixed time passed: <see cref="QuorumMonitorOptions.RecoverySettleTime"/>, or 30 s if the
-    /// daemon's timeouts cannot be read.
+    /// The monitor waited for a fixed time, in case a pause had made corosync's answer outdated. That time is
+    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/> if you set it, or 30 s if neither corosync's statistics
+    /// nor its timeouts could be read.
     /// </summary>
     Fixed = 3,
 
-    /// <summary>corosync's own record of stalls shows none after which "quorate" could be outdated.</summary>
+    /// <summary>
+    /// The monitor checked corosync's statistics, and found no hang or pause that could still make corosync's answer
+    /// outdated.
+    /// </summary>
     NoStall = 4,
 }
 

@@ -5,11 +5,16 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
-/// <summary>The names under which monitors publish metrics and traces through System.Diagnostics.</summary>
+/// <summary>The names under which this library publishes metrics and traces through System.Diagnostics.</summary>
 /// <remarks>
-/// The instruments are in docs/settings.md, "Metrics and traces". Each measurement has the attributes
-/// <c>quorum.monitor.name</c> and <c>quorum.monitor.instance</c>. Instruments without a listener cost nothing. The
-/// names follow the conventions of OpenTelemetry.
+/// <para>
+/// A monitor's measurements have the attributes <c>quorum.monitor.name</c> and <c>quorum.monitor.instance</c>. An
+/// election's measurements have <c>quorum.election.name</c> instead.
+/// </para>
+/// <para>
+/// The names follow OpenTelemetry's conventions, and instruments cost nothing while nobody listens to them. For the
+/// list of instruments, see docs/settings.md, "Metrics and traces", in the repository.
+/// </para>
 /// </remarks>
 public static class QuorumTelemetry
 {

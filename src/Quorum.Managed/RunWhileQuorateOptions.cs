@@ -3,20 +3,29 @@ using System.Text;
 namespace Quorum.Managed;
 
 /// <summary>
-/// How <see cref="QuorumMonitor.RunWhileQuorateAsync"/> starts and stops the work. Immutable; checked at the call.
+/// Options that control how <see cref="QuorumMonitor.RunWhileQuorateAsync"/> starts and stops your work. They are
+/// immutable, and are validated when you call that method.
 /// </summary>
 public sealed record RunWhileQuorateOptions
 {
     private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
 
     /// <summary>
-    /// Defaults to 10 s; from zero to a day, or <see cref="Timeout.InfiniteTimeSpan"/> to wait without limit. How long
-    /// the work may take to end after its token was cancelled.
+    /// The grace period, which is how long the work may take to stop after its cancellation token is cancelled.
+    /// Defaults to 10 s, or usually less with <see cref="Strict"/>. Must be between zero and one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.
     /// </summary>
     /// <remarks>
-    /// After that time the call throws <see cref="TimeoutException"/> while the work still runs. End the process if the
-    /// work must not continue. If you set <see cref="Strict"/> and no grace, the work gets 10 s if that fits the
-    /// cluster's lease, and otherwise half of the longest grace that fits.
+    /// <para>
+    /// If the work has not stopped by the end of the grace period, <see cref="QuorumMonitor.RunWhileQuorateAsync"/>
+    /// throws <see cref="TimeoutException"/> while the work is still running. If the work must not continue, end the
+    /// process.
+    /// </para>
+    /// <para>
+    /// With <see cref="Strict"/>, the grace period cannot be infinite. It must be shorter than the time left on a lease
+    /// just before each renewal, which is 1.9 s on three nodes at default timing. If that limit is 10 s or less, the
+    /// default is half the limit, although this property still returns 10 s.
+    /// </para>
     /// </remarks>
     public TimeSpan Grace
     {
@@ -25,24 +34,40 @@ public sealed record RunWhileQuorateOptions
     }
 
     /// <summary>
-    /// Defaults to zero; up to a day. How long this node must have been quorate without interruption before the work
-    /// starts. Short quorate periods then start no work.
+    /// How long this node must have been quorate without interruption before the work starts. Use it to keep the work
+    /// from starting when quorum returns only briefly. Defaults to zero. Must be between zero and one day.
     /// </summary>
     public TimeSpan SettleTime { get; init; }
 
-    /// <summary>Defaults to <see langword="true"/>. Whether the work starts again when quorum is back.</summary>
+    /// <summary>
+    /// Whether work that the monitor has cancelled starts again when quorum returns. Defaults to
+    /// <see langword="true"/>.
+    /// </summary>
+    /// <remarks>
+    /// With <see cref="Strict"/>, this also applies to work that was cancelled because the lease was about to expire.
+    /// </remarks>
     public bool Restart { get; init; } = true;
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. Whether the work must have ended before any other node may act. Needs a
-    /// monitor with <see cref="QuorumAssurance.Leased"/>.
+    /// Whether the work is cancelled early enough to stop before this node's lease expires, and thus before the other
+    /// side of a network partition can get a lease. Requires a monitor with <see cref="QuorumAssurance.Leased"/>.
+    /// Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
-    /// The work's token is then cancelled <see cref="Grace"/> before the lease ends, so the grace has passed when the
-    /// lease ends. The grace must therefore be shorter than what a lease has left just before it is renewed, which
-    /// grows with corosync's timeouts. The default always fits. If a grace that you set does not, the call throws
-    /// <see cref="InvalidOperationException"/>, and the message names the longest one. Do not give the process a CPU
-    /// limit that its work can use up: the limit also holds up this library, so the cancellation can come late.
+    /// <para>
+    /// The work is cancelled as soon as the time left on the lease drops to <see cref="Grace"/>. The grace period must
+    /// therefore be finite, and shorter than the time left on a lease just before each renewal. That limit grows with
+    /// corosync's timeouts.
+    /// </para>
+    /// <para>
+    /// The default grace period is always short enough. If you set one that is too long,
+    /// <see cref="QuorumMonitor.RunWhileQuorateAsync"/> throws an <see cref="InvalidOperationException"/> whose message
+    /// states the limit.
+    /// </para>
+    /// <para>
+    /// Do not give the process a CPU limit that its work can use up. The limit also throttles this library, so the work
+    /// could be cancelled too late.
+    /// </para>
     /// </remarks>
     public bool Strict { get; init; }
 

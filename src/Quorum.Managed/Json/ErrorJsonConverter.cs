@@ -5,10 +5,10 @@ using System.Text.Json.Serialization;
 namespace Quorum.Managed;
 
 /// <summary>
-/// Writes an exception as an object with its message, because System.Text.Json refuses exceptions that were thrown. It
-/// is public only for the source generator of System.Text.Json.
+/// Writes an exception to JSON as an object that contains its message. System.Text.Json cannot serialize a thrown
+/// exception by itself. This class is public only so that the System.Text.Json source generator can use it.
 /// </summary>
-/// <typeparam name="TException">The type of the property.</typeparam>
+/// <typeparam name="TException">The exception type of the property to convert.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ErrorJsonConverter<TException> : JsonConverter<TException>
     where TException : Exception

@@ -6,8 +6,9 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// Writes the names of nodes as an object with the node ids as keys, because System.Text.Json refuses keys of the type
-/// <see cref="NodeId"/>. It is public only for the source generator of System.Text.Json.
+/// Writes node names to JSON as an object whose keys are the node ids. System.Text.Json does not support
+/// <see cref="NodeId"/> as a dictionary key by itself. This class is public only so that the System.Text.Json source
+/// generator can use it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeNamesJsonConverter : JsonConverter<IReadOnlyDictionary<NodeId, string>>
