@@ -1,73 +1,114 @@
 namespace Quorum.Managed;
 
 /// <summary>
-/// One leader among the processes that name the same election. Code that leads takes this interface rather than
-/// <see cref="LeaderElection"/>, so that a test can put another one in its place.
+/// Represents an election, which makes one process the leader among all the processes of a cluster that use the same
+/// election name. Depend on this interface rather than on <see cref="LeaderElection"/>, so that your tests can pass in
+/// a fake.
 /// </summary>
-/// <remarks>All members are thread-safe. Starting and disposing are for the owner of the election.</remarks>
+/// <remarks>
+/// All members are thread-safe. The interface has no methods to start or dispose the election, because that is the job
+/// of the code that created it.
+/// </remarks>
 public interface ILeaderElection
 {
-    /// <summary>Raised for each change of <see cref="Leader"/>, in order, one at a time.</summary>
+    /// <summary>
+    /// Raised when <see cref="Leader"/> changes. The argument is the new leader, or <see langword="null"/> if no leader
+    /// is known. Events are raised in order, one at a time.
+    /// </summary>
     event EventHandler<LeaderInfo?>? Changed;
 
-    /// <summary>The election's name, the same in all processes that take part.</summary>
+    /// <summary>The name of the election. All processes that take part use the same name.</summary>
     string Name { get; }
 
-    /// <summary>This process's term; <see langword="null"/> while it does not lead.</summary>
+    /// <summary>
+    /// The current term of this process, or <see langword="null"/> if this process is not the leader. A term is one
+    /// unbroken period of leadership.
+    /// </summary>
+    /// <remarks>
+    /// Leadership can be lost right after you read this property. Run the leader's work with
+    /// <see cref="RunWhileLeaderAsync"/>, which cancels the work when that happens.
+    /// </remarks>
     Leadership? Current { get; }
 
     /// <summary>
-    /// Who leads, as far as is known here; <see langword="null"/> when nobody is known to. It is for people, and to find
-    /// the leader: it comes late and proves nothing. Whoever acts does so in <see cref="RunWhileLeaderAsync"/>.
+    /// The current leader as far as this process knows, or <see langword="null"/> if no leader is known. Use it for
+    /// display, or to find the leader's address.
     /// </summary>
+    /// <remarks>
+    /// The information can be out of date, so never use it to decide whether this process may act. Run the leader's
+    /// work with <see cref="RunWhileLeaderAsync"/> instead.
+    /// </remarks>
     LeaderInfo? Leader { get; }
 
     /// <summary>
-    /// What keeps this process from leading or from knowing who leads, such as a corosync that cannot be reached;
-    /// <see langword="null"/> when nothing does. It is not an error that another process was chosen.
+    /// The problem that prevents this process from leading or from knowing who leads, for example that corosync cannot
+    /// be reached. It is <see langword="null"/> if there is no problem. Another process being the leader is not an
+    /// error.
     /// </summary>
     /// <remarks>
-    /// If nothing else is wrong, it says why the last term has ended: from the moment at which the work is told to stop,
-    /// until this process leads again or another leader is known. Work that finishes, resigns or is cancelled by its
-    /// caller leaves no error. No event reports a new error, so a program without a host should read it from a timer.
+    /// <para>
+    /// If this process has lost leadership and nothing else is wrong, the error explains the loss. That error is set
+    /// when the work is cancelled, and remains until this process leads again or another leader is known. No error is
+    /// set if the work finishes, if the process resigns, or if you cancel the work yourself.
+    /// </para>
+    /// <para>
+    /// No event is raised when the error changes. So a program without a .NET host should read this property
+    /// periodically, for example from a timer.
+    /// </para>
     /// </remarks>
     Exception? Error { get; }
 
     /// <summary>
-    /// Runs work while this process leads. Until the call ends this process is a candidate.
+    /// Waits until this process is the leader, and then runs your work. The work is cancelled when leadership is lost,
+    /// and by default starts again when this process leads again. The process is a candidate for leadership until the
+    /// call ends.
     /// </summary>
     /// <param name="work">
-    /// The work, with its term. Its token is cancelled when the term ends and by <paramref name="cancellationToken"/>, so
-    /// early that <see cref="RunWhileLeaderOptions.Grace"/> is left until another process can lead. It never runs twice
-    /// at the same time.
+    /// The work to run. It receives the current term (one unbroken period of leadership) and a cancellation token. That
+    /// token is cancelled when the term is ending, or when <paramref name="cancellationToken"/> is cancelled. The work
+    /// is never started again while its previous run is still in progress.
     /// </param>
-    /// <param name="options">Grace and restart; <see langword="null"/> for the defaults.</param>
-    /// <param name="cancellationToken">Ends the work and the candidacy.</param>
+    /// <param name="options">
+    /// Options that set how long the work may take to stop and whether it restarts, or <see langword="null"/> to use
+    /// the defaults.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the work and withdraws this call from the election.</param>
     /// <returns>
-    /// <see langword="true"/> when the work has finished: it returned before its term ended. This process has then given
-    /// up the lead, and is no candidate any more. <see langword="false"/> when the term ended before and
-    /// <see cref="RunWhileLeaderOptions.Restart"/> is off.
+    /// <see langword="true"/> if the work returned on its own while this process was still the leader. The process then
+    /// gives up leadership and is no longer a candidate. <see langword="false"/> if leadership ended first and
+    /// <see cref="RunWhileLeaderOptions.Restart"/> is <see langword="false"/>.
     /// </returns>
     /// <exception cref="TimeoutException">
-    /// The work did not end within <see cref="RunWhileLeaderOptions.Grace"/>. It still runs, and is not started again.
+    /// The work was cancelled and did not stop within <see cref="RunWhileLeaderOptions.Grace"/>. It is still running,
+    /// and will not be started again.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// <see cref="RunWhileLeaderOptions.Grace"/> is longer than an elected term can last without a renewal: 2 s, or less
-    /// where corosync's timeouts are short. Or a store has seen a fencing token that no election can give. The message
-    /// has the numbers.
+    /// The leader is elected, and <see cref="RunWhileLeaderOptions.Grace"/> is too long. It must be less than 2 s, and
+    /// shorter still if corosync's timeouts are short. This exception is also thrown if you passed
+    /// <see cref="Leadership.TokenRefused"/> a fencing token so high that the election cannot issue a higher one. The
+    /// message gives the limit or the token.
     /// </exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is out of range.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The election was disposed.</exception>
     /// <remarks>
     /// <para>
-    /// Work that returns or fails without having been told to stop has finished. It runs once, and its exception ends the
-    /// call and reaches the caller. Only work that was told to stop starts again, with the next term.
+    /// Only work that was cancelled starts again. If the work returns or throws before it is cancelled, the call ends,
+    /// and any exception is passed on to the caller.
     /// </para>
-    /// <para>Several calls at a time share one term. It ends when the last of their work has ended.</para>
     /// <para>
-    /// Do not give the process a CPU limit or a <c>MemoryHigh=</c> that its work can use up. The limit also holds up
-    /// this library, so an elected term can end without a fault, and the cancellation can come late.
+    /// The work of an elected leader is cancelled early enough that it has <see cref="RunWhileLeaderOptions.Grace"/> to
+    /// stop before another process can lead. For a leader that Pacemaker chose, Pacemaker waits for the work to stop,
+    /// or fences the node.
+    /// </para>
+    /// <para>
+    /// Concurrent calls on the same election share one term. This process gives up that term only when the work of all
+    /// those calls has ended.
+    /// </para>
+    /// <para>
+    /// Do not give the process a CPU limit or a systemd <c>MemoryHigh=</c> limit that its work can reach. Such a limit
+    /// also slows down this library. An elected leader can then lose leadership on a healthy cluster, and the work can
+    /// be cancelled too late.
     /// </para>
     /// </remarks>
     Task<bool> RunWhileLeaderAsync(
@@ -76,38 +117,56 @@ public interface ILeaderElection
         CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Ends this process's term: its work is cancelled, and when it has ended another process may lead. Does nothing
-    /// while this process does not lead.
+    /// Gives up leadership. The running work is cancelled, and another process may become the leader once that work has
+    /// ended. Does nothing if this process is not the leader.
     /// </summary>
-    /// <param name="cancellationToken">Ends the wait. The work stays cancelled.</param>
-    /// <returns>Completes when another process may lead. For the work itself it completes at once.</returns>
+    /// <param name="cancellationToken">Cancels the wait. The work remains cancelled.</param>
+    /// <returns>
+    /// A task that completes when another process may become the leader. If the leader's work itself calls this method,
+    /// the task completes immediately.
+    /// </returns>
     /// <remarks>
-    /// <see cref="RunWhileLeaderAsync"/> goes on and may lead again later. Where Pacemaker chooses the leader it goes
-    /// on naming this node until somebody moves the resource: <c>pcs resource move NAME</c>.
+    /// <para>
+    /// By default, <see cref="RunWhileLeaderAsync"/> keeps running, so this process may become the leader again.
+    /// </para>
+    /// <para>
+    /// If Pacemaker chooses the leader, resigning does not move leadership to another node. To do that, move the
+    /// resource with <c>pcs resource move NAME</c>.
+    /// </para>
     /// </remarks>
     Task ResignAsync(CancellationToken cancellationToken = default);
 }
 
-/// <summary>Who leads. Immutable.</summary>
-/// <param name="Election">The election's name.</param>
-/// <param name="NodeId">The leader's node.</param>
+/// <summary>Describes the leader of an election. Instances are immutable.</summary>
+/// <param name="Election">The name of the election.</param>
+/// <param name="NodeId">The id of the node on which the leader runs.</param>
 /// <param name="Source">
-/// Who chose it: <see cref="LeaderSource.Pacemaker"/> or <see cref="LeaderSource.Election"/>.
+/// How the leader was chosen, which is either <see cref="LeaderSource.Pacemaker"/> or
+/// <see cref="LeaderSource.Election"/>.
 /// </param>
 public sealed record LeaderInfo(string Election, Protocol.NodeId NodeId, LeaderSource Source)
 {
-    /// <summary>The node's name in corosync.conf; <see langword="null"/> when it has none or is not known.</summary>
+    /// <summary>
+    /// The name of the leader's node in corosync.conf, or <see langword="null"/> if the node has no name or its name is
+    /// not known.
+    /// </summary>
     public string? NodeName { get; init; }
 
-    /// <summary>Whether this process runs on that node.</summary>
+    /// <summary>
+    /// Whether the leader is on the same node as this process. The leader can still be another process on this node.
+    /// </summary>
     public bool IsThisNode { get; init; }
 
     /// <summary>
-    /// What the leader publishes: <see cref="LeaderElectionOptions.Value"/>. <see langword="null"/> when it publishes
-    /// nothing, or when Pacemaker chose a node on which no process leads yet.
+    /// The text that the leader publishes with <see cref="LeaderElectionOptions.Value"/>, such as its address. It is
+    /// <see langword="null"/> if the leader publishes nothing, or if Pacemaker has chosen a node on which no process
+    /// leads yet.
     /// </summary>
     public string? Value { get; init; }
 
-    /// <summary>Since when, by the leader's clock.</summary>
+    /// <summary>
+    /// The time at which the leader was elected, according to the clock of the leader's node. If Pacemaker chose the
+    /// leader, it is the time at which Pacemaker started the leader resource on that node, in whole seconds.
+    /// </summary>
     public DateTimeOffset Since { get; init; }
 }
