@@ -3,43 +3,104 @@ using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
 
-/// <summary>An election's options in a form that configuration can bind. Checked when the host starts.</summary>
-/// <remarks>For example <c>{ "Billing": { "Source": "Pacemaker", "Value": "https://node1:5001" } }</c>.</remarks>
+/// <summary>
+/// The settings of an election that is added with <c>AddLeaderElection</c>. You can set them in code or read them from
+/// configuration. They are validated when the host starts.
+/// </summary>
+/// <remarks>
+/// For example, appsettings.json can contain
+/// <c>{ "Billing": { "Source": "Pacemaker", "Value": "https://node1:5001" } }</c>. See docs/settings.md in the
+/// repository.
+/// </remarks>
 public sealed class LeaderElectionSettings
 {
     private static readonly LeaderElectionOptions Defaults = new();
 
     /// <summary>
-    /// Defaults to <see cref="LeaderSource.Automatic"/>. See <see cref="LeaderElectionOptions.Source"/>.
+    /// Specifies whether Pacemaker chooses the leader or the processes elect one. Use the same value in all processes.
+    /// Defaults to <see cref="LeaderSource.Automatic"/>.
     /// </summary>
+    /// <remarks>
+    /// If your cluster has Pacemaker, use <see cref="LeaderSource.Pacemaker"/>. With the default, a process that starts
+    /// while Pacemaker is stopped can elect a second leader. See also <see cref="LeaderElectionOptions.Source"/>.
+    /// </remarks>
     public LeaderSource Source { get; set; }
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: corosync's consensus timeout. How long an elected leader keeps its term
-    /// while it hears nothing from the cluster. Set or change it only while all nodes are members. See
-    /// <see cref="LeaderElectionOptions.LeaseDuration"/>.
+    /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting a value also
+    /// makes the processes elect the leader, even if Pacemaker is running. Defaults to <see langword="null"/>, which
+    /// uses corosync's consensus timeout (4.4 s on three nodes at default timing). Must be greater than zero and at
+    /// most ten minutes.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Set or change the value only while all nodes are members of the cluster. Otherwise two processes can lead at the
+    /// same time. Use the same value in all processes.
+    /// </para>
+    /// <para>
+    /// The value must be <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>. For
+    /// help with choosing a value, see <see cref="LeaderElectionOptions.LeaseDuration"/>.
+    /// </para>
+    /// </remarks>
     public TimeSpan? LeaseDuration { get; set; }
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: nothing is published. The text that this process publishes while it leads,
-    /// for example its address. See <see cref="LeaderElectionOptions.Value"/>.
+    /// The text that this process publishes while it is the leader, for example its address. Other processes read it
+    /// from <see cref="LeaderInfo.Value"/>. Defaults to <see langword="null"/>, which publishes nothing. Must be at
+    /// most 1024 bytes in UTF-8.
     /// </summary>
+    /// <remarks>Any process that is allowed to connect to corosync can read the text.</remarks>
     public string? Value { get; set; }
 
-    /// <summary>Defaults to <c>default</c>. See <see cref="QuorumMonitorSettings.Endpoint"/>.</summary>
+    /// <summary>
+    /// The address at which corosync listens on this machine. Defaults to <c>"default"</c>, which uses the environment
+    /// variable <c>QUORUM_ENDPOINT</c> if it is set, and otherwise finds corosync automatically.
+    /// </summary>
+    /// <remarks>
+    /// The other valid forms are <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> and <c>/PATH</c>. See
+    /// <see cref="QuorumEndpoint.Parse"/> and <see cref="QuorumEndpoint.Default"/>.
+    /// </remarks>
     public string Endpoint { get; set; } = QuorumMonitorSettings.DefaultEndpoint;
 
-    /// <inheritdoc cref="QuorumMonitorSettings.SharedMemoryDirectory"/>
+    /// <summary>
+    /// The path at which this process sees corosync's /dev/shm. Change it if that directory is mounted somewhere else,
+    /// for example in a container. Defaults to <c>/dev/shm</c>. Must be an absolute path.
+    /// </summary>
     public string SharedMemoryDirectory { get; set; } = Defaults.Connection.SharedMemoryDirectory;
 
-    /// <summary>Defaults to 5 s. See <see cref="CorosyncConnectionOptions.ConnectTimeout"/>.</summary>
+    /// <summary>
+    /// The time limit for one attempt to connect to corosync. Defaults to 5 s. Must be greater than zero and at most
+    /// one day, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit.
+    /// </summary>
+    /// <remarks>For details, see <see cref="CorosyncConnectionOptions.ConnectTimeout"/>.</remarks>
     public TimeSpan ConnectTimeout { get; set; } = Defaults.Connection.ConnectTimeout;
 
-    /// <inheritdoc cref="QuorumMonitorSettings.AdditionalTrustedUids"/>
+    /// <summary>
+    /// The ids of additional users that corosync may run as. To be trusted, corosync must run as root, as the same user
+    /// as this process, or as one of these users. The list is empty by default.
+    /// </summary>
+    /// <remarks>
+    /// For details, including user namespaces, see <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// </remarks>
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
-    /// <inheritdoc cref="QuorumMonitorSettings.ExitDelay"/>
+    /// <summary>
+    /// How long the library waits before it ends the process, if a background service's work keeps running after
+    /// leadership is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>
+    /// (<c>never</c> in configuration).
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The delay begins when the work has not stopped within <see cref="RunWhileLeaderOptions.Grace"/>, and leadership
+    /// is lost or about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c> has
+    /// passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
+    /// process with exit code 1.
+    /// </para>
+    /// <para>
+    /// With an infinite delay, the library only stops the host. Until the process exits, the work can then run at the
+    /// same time as the next leader's work.
+    /// </para>
+    /// </remarks>
     public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
 
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()

@@ -4,19 +4,33 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Quorum.Managed.Hosting;
 
 /// <summary>
-/// Reports whether an election has a leader: this process or another one. It reads the election's current state and
-/// never waits.
+/// A health check that reports whether an election has a leader, which can be this process or another one. It reads the
+/// election's current state and never waits for corosync.
 /// </summary>
 /// <remarks>
-/// The result's data has <c>leads</c> (whether this process leads), the leader's <c>node</c>, <c>value</c> and
-/// <c>since</c>, and <c>error</c>. Unknown values are left out.
+/// <para><see cref="HealthCheckResult.Data"/> contains the following keys. A key is omitted if it has no value.</para>
+/// <list type="bullet">
+/// <item><description>
+/// <c>leads</c> is <see langword="true"/> if this process is the leader, and <see langword="false"/> otherwise.
+/// </description></item>
+/// <item><description>
+/// <c>node</c> is the name of the leader's node, or its id if the name is not known.
+/// </description></item>
+/// <item><description><c>value</c> is the text that the leader publishes.</description></item>
+/// <item><description>
+/// <c>since</c> is the time at which the leader was elected, or at which Pacemaker started the leader resource.
+/// </description></item>
+/// <item><description>
+/// <c>error</c> is the message of a current failure, such as a lost connection to corosync.
+/// </description></item>
+/// </list>
 /// </remarks>
 public sealed class LeaderHealthCheck : IHealthCheck
 {
     private readonly ILeaderElection _election;
 
-    /// <summary>Creates the check.</summary>
-    /// <param name="election">The election.</param>
+    /// <summary>Creates a health check for the given election.</summary>
+    /// <param name="election">The election to check.</param>
     public LeaderHealthCheck(ILeaderElection election) => _election = election;
 
     /// <inheritdoc/>
@@ -56,24 +70,29 @@ public sealed class LeaderHealthCheck : IHealthCheck
     }
 }
 
-/// <summary>Registers the health check for an election.</summary>
+/// <summary>Provides an extension method that registers a health check for an election.</summary>
 public static class LeaderHealthChecksBuilderExtensions
 {
     /// <summary>
-    /// Adds a health check for an election that was added with <c>AddLeaderElection</c>. It is
-    /// <see cref="HealthStatus.Healthy"/> while some process leads.
+    /// Adds a health check for an election that was added with <c>AddLeaderElection</c>. The check reports
+    /// <see cref="HealthStatus.Healthy"/> while the election has a known leader, even if that is another process.
     /// </summary>
     /// <remarks>
-    /// After a fault there is no leader for some seconds. So use the check for alerts, not to restart a process.
+    /// During a failover, there is no leader for several seconds. So use this check for alerts, and not to restart a
+    /// process.
     /// </remarks>
-    /// <param name="builder">The health checks.</param>
-    /// <param name="election">The election's name.</param>
-    /// <param name="name">The name of the check; <see langword="null"/> for <c>leader-NAME</c>.</param>
-    /// <param name="failureStatus">
-    /// The status while nobody is known to lead; <see langword="null"/> for <see cref="HealthStatus.Unhealthy"/>.
+    /// <param name="builder">The builder to add the health check to.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="name">
+    /// The name of the health check, or <see langword="null"/> to use <c>leader-</c> followed by the name of the
+    /// election.
     /// </param>
-    /// <param name="tags">Tags to select the check by; may be <see langword="null"/>.</param>
-    /// <returns>The health checks.</returns>
+    /// <param name="failureStatus">
+    /// The status to report while no leader is known, or <see langword="null"/> to report
+    /// <see cref="HealthStatus.Unhealthy"/>.
+    /// </param>
+    /// <param name="tags">Optional tags that can be used to filter health checks.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
     public static IHealthChecksBuilder AddLeader(
         this IHealthChecksBuilder builder,
         string election,

@@ -7,19 +7,37 @@ using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
 
-/// <summary>Registers a <see cref="LeaderElection"/> that the host starts and stops.</summary>
+/// <summary>
+/// Provides extension methods that register a <see cref="LeaderElection"/>, which the host then starts and stops.
+/// </summary>
 public static class LeaderServiceCollectionExtensions
 {
-    /// <summary>Adds an election as a singleton.</summary>
+    /// <summary>
+    /// Registers a leader election as a singleton that you can inject as <see cref="ILeaderElection"/>. The host starts
+    /// and stops the election.
+    /// </summary>
     /// <remarks>
-    /// Inject it as <see cref="ILeaderElection"/>. If a process takes part in several elections, inject each by name:
-    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. A service without a key gets the first election,
-    /// and the log warns of that. When the host stops, this process resigns.
+    /// <para>
+    /// Registering an election only observes who leads. To make this process a candidate for leadership, add a
+    /// <see cref="LeaderBackgroundService"/> or call <see cref="ILeaderElection.RunWhileLeaderAsync"/>. When the host
+    /// stops, this process gives up leadership.
+    /// </para>
+    /// <para>
+    /// If you register several elections, inject each one by its name, as in
+    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. A service that specifies no key gets the election
+    /// that was registered first, and a warning is logged.
+    /// </para>
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="name">The election's name. See <see cref="LeaderElection"/>.</param>
-    /// <param name="configure">Sets the options; <see langword="null"/> for the defaults.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the election to.</param>
+    /// <param name="name">
+    /// The name of the election, which must be the same in all processes that take part. It is case-sensitive and has 1
+    /// to 64 characters, which can be ASCII letters, digits, <c>_</c> and <c>-</c>. If Pacemaker chooses the leader,
+    /// use the name of the Pacemaker resource.
+    /// </param>
+    /// <param name="configure">
+    /// A delegate that configures the settings, or <see langword="null"/> to use the defaults.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The name is not valid.</exception>
     public static IServiceCollection AddLeaderElection(
         this IServiceCollection services, string name, Action<LeaderElectionSettings>? configure = null)
@@ -33,15 +51,26 @@ public static class LeaderServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Adds an election as a singleton with options from configuration.</summary>
+    /// <summary>
+    /// Registers a leader election as a singleton that you can inject as <see cref="ILeaderElection"/>, and reads its
+    /// settings from configuration. The host starts and stops the election.
+    /// </summary>
     /// <remarks>
-    /// See <see cref="AddLeaderElection(IServiceCollection, string, Action{LeaderElectionSettings})"/>. The
-    /// configuration is read when the host starts. Later changes take effect at the next start.
+    /// The configuration is read when the host starts, so later changes require a restart. To learn how a process
+    /// becomes a candidate for leadership, and how to use several elections, see
+    /// <see cref="AddLeaderElection(IServiceCollection, string, Action{LeaderElectionSettings})"/>.
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="name">The election's name. See <see cref="LeaderElection"/>.</param>
-    /// <param name="configuration">The section, for example <c>builder.Configuration.GetSection("Billing")</c>.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the election to.</param>
+    /// <param name="name">
+    /// The name of the election, which must be the same in all processes that take part. It is case-sensitive and has 1
+    /// to 64 characters, which can be ASCII letters, digits, <c>_</c> and <c>-</c>. If Pacemaker chooses the leader,
+    /// use the name of the Pacemaker resource.
+    /// </param>
+    /// <param name="configuration">
+    /// The configuration section that contains the <see cref="LeaderElectionSettings"/>, for example
+    /// <c>builder.Configuration.GetSection("Billing")</c>.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The name is not valid.</exception>
     public static IServiceCollection AddLeaderElection(
         this IServiceCollection services, string name, IConfiguration configuration)

@@ -6,21 +6,46 @@ using Microsoft.Extensions.Options;
 namespace Quorum.Managed.Hosting;
 
 /// <summary>
-/// Reports whether this node is quorate. It reads the monitor's current state and never waits for corosync.
+/// A health check that reports whether this node is quorate. It reads the monitor's current state and never waits for
+/// corosync.
 /// </summary>
 /// <remarks>
-/// The result's data has <c>state</c>, <c>reason</c> (while the state is unknown), <c>ringId</c>, <c>members</c>,
-/// <c>since</c>, <c>ageSeconds</c> (the time since corosync last confirmed the state), <c>changing</c>, <c>basis</c>
-/// (while quorate), <c>validUntil</c> (with leased assurance) and <c>error</c>. Unknown values are left out.
+/// <para><see cref="HealthCheckResult.Data"/> contains the following keys. A key is omitted if it has no value.</para>
+/// <list type="bullet">
+/// <item><description><c>state</c> is <c>Quorate</c>, <c>Inquorate</c> or <c>Unknown</c>.</description></item>
+/// <item><description><c>since</c> is the time at which the state last changed.</description></item>
+/// <item><description><c>reason</c> explains why the state is unknown.</description></item>
+/// <item><description>
+/// <c>basis</c> names the evidence on which the monitor trusts corosync's answer, while the node is quorate. See
+/// <see cref="QuorumBasis"/>.
+/// </description></item>
+/// <item><description><c>members</c> lists the node ids of the last known membership.</description></item>
+/// <item><description>
+/// <c>ringId</c> is the ring id of that membership, and <c>ringSequence</c> is its sequence number.
+/// </description></item>
+/// <item><description>
+/// <c>changing</c> is <see langword="true"/> if corosync has a newer membership or answer that the result does not show
+/// yet.
+/// </description></item>
+/// <item><description>
+/// <c>ageSeconds</c> is the number of seconds since corosync last confirmed the state.
+/// </description></item>
+/// <item><description>
+/// <c>validUntil</c> is the time at which the lease expires, if the monitor uses leases.
+/// </description></item>
+/// <item><description><c>error</c> is the message of the monitor's current error.</description></item>
+/// </list>
 /// </remarks>
 public sealed class QuorumHealthCheck : IHealthCheck
 {
     private readonly IQuorumMonitor _monitor;
     private readonly IOptions<QuorumMonitorSettings> _settings;
 
-    /// <summary>Creates the check.</summary>
-    /// <param name="monitor">The monitor.</param>
-    /// <param name="settings">The settings; only <see cref="QuorumMonitorSettings.InquorateHealth"/> is used.</param>
+    /// <summary>Creates a health check for the given monitor.</summary>
+    /// <param name="monitor">The monitor whose state is reported.</param>
+    /// <param name="settings">
+    /// The monitor's settings. Only <see cref="QuorumMonitorSettings.InquorateHealth"/> is used.
+    /// </param>
     [ActivatorUtilitiesConstructor]
     public QuorumHealthCheck(IQuorumMonitor monitor, IOptions<QuorumMonitorSettings> settings)
     {
@@ -29,10 +54,13 @@ public sealed class QuorumHealthCheck : IHealthCheck
     }
 
     /// <summary>
-    /// Does the same as the other constructor. For programs that were compiled against version 0.1.0.
+    /// Creates a health check for the given monitor. This overload exists only for programs that were compiled against
+    /// version 0.1.0.
     /// </summary>
-    /// <param name="monitor">The monitor.</param>
-    /// <param name="settings">The settings; only <see cref="QuorumMonitorSettings.InquorateHealth"/> is used.</param>
+    /// <param name="monitor">The monitor whose state is reported.</param>
+    /// <param name="settings">
+    /// The monitor's settings. Only <see cref="QuorumMonitorSettings.InquorateHealth"/> is used.
+    /// </param>
     /// <param name="timeProvider">Not used, because the monitor has its own clock.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public QuorumHealthCheck(

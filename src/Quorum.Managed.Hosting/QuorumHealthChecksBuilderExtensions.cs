@@ -5,28 +5,30 @@ using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
 
-/// <summary>Registers the health check of the monitor.</summary>
+/// <summary>Provides extension methods that register a health check for quorum.</summary>
 public static class QuorumHealthChecksBuilderExtensions
 {
     /// <summary>
-    /// Adds a health check for the monitor. Add the monitor itself with a method of
-    /// <see cref="QuorumServiceCollectionExtensions"/>.
+    /// Adds a health check that reports whether this node is quorate. You must also register a monitor, with
+    /// <c>AddQuorumMonitor</c> or <c>AddKeyedQuorumMonitor</c>.
     /// </summary>
     /// <remarks>
-    /// The check is <see cref="HealthStatus.Healthy"/> while this node is quorate, and
-    /// <see cref="QuorumMonitorSettings.InquorateHealth"/> while it is inquorate.
+    /// The check reports <see cref="HealthStatus.Healthy"/> while this node is quorate. While the node is not quorate,
+    /// it reports the status set in <see cref="QuorumMonitorSettings.InquorateHealth"/>. While the state is unknown, it
+    /// reports <paramref name="failureStatus"/>.
     /// </remarks>
-    /// <param name="builder">The health checks.</param>
-    /// <param name="name">The name of the check.</param>
+    /// <param name="builder">The builder to add the health check to.</param>
+    /// <param name="name">The name of the health check.</param>
     /// <param name="failureStatus">
-    /// The status while the state is unknown; <see langword="null"/> for <see cref="HealthStatus.Unhealthy"/>.
+    /// The status to report while it is unknown whether this node is quorate, or <see langword="null"/> to report
+    /// <see cref="HealthStatus.Unhealthy"/>.
     /// </param>
-    /// <param name="tags">Tags to select the check by; may be <see langword="null"/>.</param>
+    /// <param name="tags">Optional tags that can be used to filter health checks.</param>
     /// <param name="serviceKey">
-    /// The key of the monitor, as given to <c>AddKeyedQuorumMonitor</c>;
-    /// <see langword="null"/> for the monitor without a key.
+    /// The key that was passed to <c>AddKeyedQuorumMonitor</c>, or <see langword="null"/> to check the monitor that was
+    /// registered without a key.
     /// </param>
-    /// <returns>The health checks.</returns>
+    /// <returns>The same builder, so that calls can be chained.</returns>
     public static IHealthChecksBuilder AddQuorum(
         this IHealthChecksBuilder builder,
         string name = "quorum",
@@ -43,12 +45,18 @@ public static class QuorumHealthChecksBuilderExtensions
             tags));
     }
 
-    /// <summary>Does the same as the other method. For programs that were compiled against version 0.1.0.</summary>
-    /// <param name="builder">The health checks.</param>
-    /// <param name="name">The name of the check.</param>
-    /// <param name="failureStatus">The status while the state is unknown.</param>
-    /// <param name="tags">Tags to select the check by; may be <see langword="null"/>.</param>
-    /// <returns>The health checks.</returns>
+    /// <summary>
+    /// Adds a health check that reports whether this node is quorate. This overload exists only for programs that were
+    /// compiled against version 0.1.0.
+    /// </summary>
+    /// <param name="builder">The builder to add the health check to.</param>
+    /// <param name="name">The name of the health check.</param>
+    /// <param name="failureStatus">
+    /// The status to report while it is unknown whether this node is quorate, or <see langword="null"/> to report
+    /// <see cref="HealthStatus.Unhealthy"/>.
+    /// </param>
+    /// <param name="tags">Optional tags that can be used to filter health checks.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IHealthChecksBuilder AddQuorum(
         this IHealthChecksBuilder builder, string name, HealthStatus? failureStatus, IEnumerable<string>? tags) =>

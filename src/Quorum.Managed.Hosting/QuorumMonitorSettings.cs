@@ -7,9 +7,14 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Hosting;
 
-/// <summary>The monitor's options in a form that configuration can bind. Checked when the host starts.</summary>
+/// <summary>
+/// The settings of a monitor that is added with <c>AddQuorumMonitor</c> or <c>AddKeyedQuorumMonitor</c>. You can set
+/// them in code or read them from configuration. They are validated when the host starts.
+/// </summary>
 /// <remarks>
-/// For example <c>{ "Quorum": { "Endpoint": "/run/quorum", "MaxStaleness": "00:00:02" } }</c> in appsettings.json.
+/// For example, appsettings.json can contain
+/// <c>{ "Quorum": { "Endpoint": "/run/quorum", "MaxStaleness": "00:00:02" } }</c>. See docs/settings.md in the
+/// repository.
 /// </remarks>
 public sealed class QuorumMonitorSettings
 {
@@ -17,98 +22,185 @@ public sealed class QuorumMonitorSettings
 
     private static readonly QuorumMonitorOptions Defaults = new();
 
-    /// <summary>Defaults to <c>default</c>. See <see cref="QuorumMonitorOptions.Name"/>.</summary>
+    /// <summary>
+    /// The name that identifies this monitor in metrics and traces. Defaults to <c>"default"</c>, or to the service key
+    /// if the monitor is registered with a key. Must not be empty.
+    /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.Name"/>.</remarks>
     public string Name { get; set; } = Defaults.Name;
 
     /// <summary>
-    /// Defaults to <c>default</c>: <see cref="QuorumEndpoint.Default"/>, which reads the environment variable
-    /// QUORUM_ENDPOINT. See <see cref="QuorumEndpoint.Parse"/> for the syntax.
+    /// The address at which corosync listens on this machine. Defaults to <c>"default"</c>, which uses the environment
+    /// variable <c>QUORUM_ENDPOINT</c> if it is set, and otherwise finds corosync automatically.
     /// </summary>
+    /// <remarks>
+    /// The other valid forms are <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> and <c>/PATH</c>. See
+    /// <see cref="QuorumEndpoint.Parse"/> and <see cref="QuorumEndpoint.Default"/>.
+    /// </remarks>
     public string Endpoint { get; set; } = DefaultEndpoint;
 
     /// <summary>
-    /// Defaults to <c>/dev/shm</c>. See <see cref="CorosyncConnectionOptions.SharedMemoryDirectory"/>.
+    /// The path at which this process sees corosync's /dev/shm. Change it if that directory is mounted somewhere else,
+    /// for example in a container. Defaults to <c>/dev/shm</c>. Must be an absolute path.
     /// </summary>
     public string SharedMemoryDirectory { get; set; } = Defaults.Connection.SharedMemoryDirectory;
 
-    /// <summary>Defaults to 5 s. See <see cref="CorosyncConnectionOptions.ConnectTimeout"/>.</summary>
+    /// <summary>
+    /// The time limit for one attempt to connect to corosync. Defaults to 5 s. Must be greater than zero and at most
+    /// one day, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit.
+    /// </summary>
+    /// <remarks>For details, see <see cref="CorosyncConnectionOptions.ConnectTimeout"/>.</remarks>
     public TimeSpan ConnectTimeout { get; set; } = Defaults.Connection.ConnectTimeout;
 
     /// <summary>
-    /// Defaults to none. See <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// The ids of additional users that corosync may run as. To be trusted, corosync must run as root, as the same user
+    /// as this process, or as one of these users. The list is empty by default.
     /// </summary>
+    /// <remarks>
+    /// For details, including user namespaces, see <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// </remarks>
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
     /// <summary>
-    /// In bytes. Defaults to 12328, the smallest size. See <see cref="CorosyncConnectionOptions.MaxMessageSize"/>.
+    /// The size in bytes of each of the three ring buffers in /dev/shm through which the monitor talks to corosync.
+    /// Defaults to 12328, which is the minimum. Must be at most 64 MiB.
     /// </summary>
+    /// <remarks>For details, see <see cref="CorosyncConnectionOptions.MaxMessageSize"/>.</remarks>
     public int MaxMessageSize { get; set; } = WireLimits.MinMaxMessageSize;
 
     /// <summary>
-    /// Defaults to <see cref="QuorumModel.V1"/>. See <see cref="QuorumConnectionOptions.Model"/>.
+    /// The version of corosync's quorum API that the monitor requests. Defaults to <see cref="QuorumModel.V1"/>, which
+    /// requires corosync 3.1.0 or newer. <see cref="QuorumModel.V0"/> works with every version of corosync, but reports
+    /// less.
     /// </summary>
+    /// <remarks>
+    /// By default, the monitor falls back to V0 if corosync does not support V1. See <see cref="FallBackToV0"/> and
+    /// <see cref="QuorumConnectionOptions.Model"/>.
+    /// </remarks>
     public QuorumModel Model { get; set; } = Defaults.Connection.Model;
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: yes. See <see cref="QuorumConnectionOptions.FallBackToV0"/>.
+    /// Whether the monitor uses the older quorum API (model V0) if corosync does not support model V1, as is the case
+    /// before corosync 3.1.0. Defaults to <see langword="null"/>, which has the same effect as <see langword="true"/>.
     /// </summary>
+    /// <remarks>For details, see <see cref="QuorumConnectionOptions.FallBackToV0"/>.</remarks>
     public bool? FallBackToV0 { get; set; } = Defaults.Connection.FallBackToV0;
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. See <see cref="QuorumConnectionOptions.AssumeModelV1"/>.
+    /// Whether to skip the check of corosync's version that is made before the newer quorum API (model V1) is
+    /// requested. Set it to <see langword="true"/> only if you are sure that you run corosync 3 or newer, because the
+    /// request can crash corosync 2.x. Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>
+    /// The check needs corosync's configuration service, cmap. Skipping the check lets the monitor connect even if cmap
+    /// cannot be reached. For details, see <see cref="QuorumConnectionOptions.AssumeModelV1"/>.
+    /// </remarks>
     public bool AssumeModelV1 { get; set; } = Defaults.Connection.AssumeModelV1;
 
-    /// <summary>Defaults to 2 s. See <see cref="QuorumMonitorOptions.MaxStaleness"/>.</summary>
+    /// <summary>
+    /// The maximum age of corosync's last confirmation of the quorum state. If the confirmation is older, the state
+    /// becomes <see cref="QuorumState.Unknown"/>. Defaults to 2 s. Must be between 10 ms and one hour.
+    /// </summary>
+    /// <remarks>
+    /// If corosync hangs, the monitor can keep reporting that the node is quorate for this long. For help with choosing
+    /// a value, see <see cref="QuorumMonitorOptions.MaxStaleness"/>.
+    /// </remarks>
     public TimeSpan MaxStaleness { get; set; } = Defaults.MaxStaleness;
 
     /// <summary>
-    /// Defaults to a quarter of <see cref="MaxStaleness"/>. See <see cref="QuorumMonitorOptions.ProbeInterval"/>.
+    /// How often the monitor asks corosync for the quorum state while no notifications arrive. Defaults to
+    /// <see langword="null"/>, which means a quarter of <see cref="MaxStaleness"/>. Must be at least 1 ms and less than
+    /// <see cref="MaxStaleness"/>.
     /// </summary>
+    /// <remarks>
+    /// With <see cref="QuorumAssurance.Live"/>, the interval is at most 500 ms, unless <see cref="RecoverySettleTime"/>
+    /// is set. See also <see cref="QuorumMonitorOptions.ProbeInterval"/>.
+    /// </remarks>
     public TimeSpan? ProbeInterval { get; set; }
 
     /// <summary>
-    /// Defaults to <see cref="QuorumAssurance.Live"/>. See <see cref="QuorumMonitorOptions.Assurance"/>.
+    /// How much proof the monitor requires before it reports that this node is quorate. Defaults to
+    /// <see cref="QuorumAssurance.Live"/>, which trusts corosync's answer unless corosync has recently hung or been
+    /// paused. Use <see cref="QuorumAssurance.Leased"/> if your work needs a lease.
     /// </summary>
+    /// <remarks>
+    /// <see cref="QuorumAssurance.None"/> trusts every answer from corosync, even one that is out of date after a hang.
+    /// For details, see <see cref="QuorumMonitorOptions.Assurance"/>.
+    /// </remarks>
     public QuorumAssurance Assurance { get; set; } = Defaults.Assurance;
 
-    /// <summary>Defaults to 100 ms. See <see cref="QuorumMonitorOptions.LeaseMargin"/>.</summary>
+    /// <summary>
+    /// A safety margin by which each lease is shortened, for example to allow for clocks that run at different rates.
+    /// It is used only if <see cref="Assurance"/> is <see cref="QuorumAssurance.Leased"/>. Defaults to 100 ms. Must be
+    /// between zero and one minute.
+    /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.LeaseMargin"/>.</remarks>
     public TimeSpan LeaseMargin { get; set; } = Defaults.LeaseMargin;
 
     /// <summary>
-    /// Defaults to <see langword="null"/>: derived. See <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// How long the monitor waits before it reports quorum again, after corosync has not answered for longer than
+    /// <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>, which lets the monitor decide when corosync can
+    /// be trusted again. Must be between zero and one hour.
     /// </summary>
+    /// <remarks>
+    /// After corosync has hung, its answers can be out of date for a while. If you set a value, the monitor relies on
+    /// that wait instead of checking whether corosync has hung. So a value that is too short can make it report quorum
+    /// wrongly. For details, see <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// </remarks>
     public TimeSpan? RecoverySettleTime { get; set; } = Defaults.RecoverySettleTime;
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. See <see cref="QuorumMonitorOptions.IncludeVotes"/>.
+    /// Whether the monitor also reads the cluster's vote counts, and provides them in
+    /// <see cref="QuorumSnapshot.Votes"/>. Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.IncludeVotes"/>.</remarks>
     public bool IncludeVotes { get; set; } = Defaults.IncludeVotes;
 
     /// <summary>
-    /// Defaults to <see langword="false"/>. See <see cref="QuorumMonitorOptions.IncludeNames"/>.
+    /// Whether the monitor also reads the names of the nodes, and provides them in <see cref="QuorumSnapshot.Names"/>.
+    /// Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.IncludeNames"/>.</remarks>
     public bool IncludeNames { get; set; } = Defaults.IncludeNames;
 
-    /// <summary>Defaults to 100 ms. See <see cref="QuorumMonitorOptions.ReconnectDelay"/>.</summary>
+    /// <summary>
+    /// How long the monitor waits before its first attempt to reconnect to corosync. The delay doubles with each
+    /// further attempt, up to <see cref="ReconnectMaxDelay"/>. Defaults to 100 ms. Must be between 1 ms and one hour.
+    /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.ReconnectDelay"/>.</remarks>
     public TimeSpan ReconnectDelay { get; set; } = Defaults.ReconnectDelay;
 
-    /// <summary>Defaults to 5 s. See <see cref="QuorumMonitorOptions.ReconnectMaxDelay"/>.</summary>
+    /// <summary>
+    /// The longest delay between two attempts to connect to corosync. Defaults to 5 s. Must be between
+    /// <see cref="ReconnectDelay"/> and one hour.
+    /// </summary>
+    /// <remarks>For details, see <see cref="QuorumMonitorOptions.ReconnectMaxDelay"/>.</remarks>
     public TimeSpan ReconnectMaxDelay { get; set; } = Defaults.ReconnectMaxDelay;
 
     /// <summary>
-    /// Defaults to <see cref="HealthStatus.Unhealthy"/>, which ASP.NET answers with 503. The status of the health check
-    /// while this node is inquorate. Choose <see cref="HealthStatus.Degraded"/> for a service that can also work
-    /// without quorum.
+    /// The status that the health check reports while this node is known not to be quorate. Defaults to
+    /// <see cref="HealthStatus.Unhealthy"/>, for which ASP.NET Core responds with status 503. The only other allowed
+    /// value is <see cref="HealthStatus.Degraded"/>, which suits a service that can also work without quorum.
     /// </summary>
     public HealthStatus InquorateHealth { get; set; } = HealthStatus.Unhealthy;
 
     /// <summary>
-    /// Defaults to 1 s; from zero to a day. How long the process may live on when the work of a background service has
-    /// outlived its grace, and its quorum or its term is lost or about to end. The host stops during that time. Then the
-    /// library ends the process with exit code 1. With <see cref="Timeout.InfiniteTimeSpan"/>, or <c>never</c> in a
-    /// configuration, only the host stops, and the work can act beside another node until the process has ended.
+    /// How long the library waits before it ends the process, if a background service's work keeps running after quorum
+    /// is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>
+    /// (<c>never</c> in configuration).
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The delay begins when the work has not stopped within <see cref="RunWhileQuorateOptions.Grace"/>, and quorum is
+    /// lost or the lease is about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c>
+    /// has passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
+    /// process with exit code 1.
+    /// </para>
+    /// <para>
+    /// With an infinite delay, the library only stops the host. Until the process exits, the work can then keep running
+    /// without quorum while another node takes over.
+    /// </para>
+    /// </remarks>
     public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
 
     internal static QuorumEndpoint EndpointOf(string text) =>

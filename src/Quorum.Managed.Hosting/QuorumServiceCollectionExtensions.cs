@@ -7,17 +7,23 @@ using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
 
-/// <summary>Registers a <see cref="QuorumMonitor"/> that the host starts and stops.</summary>
+/// <summary>
+/// Provides extension methods that register a <see cref="QuorumMonitor"/>, which the host then starts and stops.
+/// </summary>
 public static class QuorumServiceCollectionExtensions
 {
-    /// <summary>Adds the monitor as a singleton.</summary>
+    /// <summary>
+    /// Registers a quorum monitor as a singleton that you can inject as <see cref="IQuorumMonitor"/>.
+    /// </summary>
     /// <remarks>
-    /// The monitor starts with the host, or earlier if a call waits for quorum. It runs until all services of the host
-    /// have stopped, whatever their order.
+    /// The monitor starts with the host, or earlier if your code calls a method that waits for quorum. It keeps running
+    /// until all of the host's services have stopped, regardless of the order in which they were registered.
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="configure">Sets the options; <see langword="null"/> for the defaults.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the monitor to.</param>
+    /// <param name="configure">
+    /// A delegate that configures the settings, or <see langword="null"/> to use the defaults.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     public static IServiceCollection AddQuorumMonitor(
         this IServiceCollection services, Action<QuorumMonitorSettings>? configure = null)
     {
@@ -31,14 +37,20 @@ public static class QuorumServiceCollectionExtensions
         return Add(services);
     }
 
-    /// <summary>Adds the monitor as a singleton with options from configuration.</summary>
+    /// <summary>
+    /// Registers a quorum monitor as a singleton that you can inject as <see cref="IQuorumMonitor"/>, and reads its
+    /// settings from configuration.
+    /// </summary>
     /// <remarks>
-    /// See <see cref="AddQuorumMonitor(IServiceCollection, Action{QuorumMonitorSettings})"/>. The configuration is read
-    /// when the host starts. Later changes take effect at the next start.
+    /// The configuration is read when the host starts, so later changes require a restart. To learn when the monitor
+    /// starts and stops, see <see cref="AddQuorumMonitor(IServiceCollection, Action{QuorumMonitorSettings})"/>.
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="configuration">The section, for example <c>builder.Configuration.GetSection("Quorum")</c>.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the monitor to.</param>
+    /// <param name="configuration">
+    /// The configuration section that contains the <see cref="QuorumMonitorSettings"/>, for example
+    /// <c>builder.Configuration.GetSection("Quorum")</c>.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     public static IServiceCollection AddQuorumMonitor(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -48,16 +60,22 @@ public static class QuorumServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a monitor as a keyed singleton, for a process that watches several clusters. Use one key for each cluster.
+    /// Registers a quorum monitor as a keyed singleton, for a process that watches several clusters. Use one key for
+    /// each cluster.
     /// </summary>
     /// <remarks>
-    /// Inject it with <c>[FromKeyedServices("KEY")] IQuorumMonitor monitor</c>. A second call with the same key only
-    /// adds to the settings.
+    /// Inject the monitor with <c>[FromKeyedServices("KEY")] IQuorumMonitor monitor</c>. A second call with the same
+    /// key does not add another monitor, but applies its settings to the existing one.
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="serviceKey">The key. It is also the monitor's name, unless the settings have another.</param>
-    /// <param name="configure">Sets the options, such as the endpoint.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the monitor to.</param>
+    /// <param name="serviceKey">
+    /// The key under which the monitor is registered. It is also the monitor's name, unless you set
+    /// <see cref="QuorumMonitorSettings.Name"/>.
+    /// </param>
+    /// <param name="configure">
+    /// A delegate that configures the settings, such as the endpoint, or <see langword="null"/> to use the defaults.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The key is empty.</exception>
     public static IServiceCollection AddKeyedQuorumMonitor(
         this IServiceCollection services, string serviceKey, Action<QuorumMonitorSettings>? configure = null)
@@ -73,13 +91,24 @@ public static class QuorumServiceCollectionExtensions
         return Add(services, serviceKey);
     }
 
-    /// <summary>Adds a monitor as a keyed singleton with options from configuration.</summary>
-    /// <remarks>See <see cref="AddKeyedQuorumMonitor(IServiceCollection, string, Action{QuorumMonitorSettings})"/>.
+    /// <summary>
+    /// Registers a quorum monitor as a keyed singleton, and reads its settings from configuration. If a process watches
+    /// several clusters, use one key for each cluster.
+    /// </summary>
+    /// <remarks>
+    /// Inject the monitor with <c>[FromKeyedServices("KEY")] IQuorumMonitor monitor</c>. A second call with the same
+    /// key does not add another monitor, but applies its settings to the existing one.
     /// </remarks>
-    /// <param name="services">The services.</param>
-    /// <param name="serviceKey">The key. It is also the monitor's name, unless the settings have another.</param>
-    /// <param name="configuration">The section, for example <c>GetSection("Clusters:east")</c>.</param>
-    /// <returns>The services.</returns>
+    /// <param name="services">The service collection to add the monitor to.</param>
+    /// <param name="serviceKey">
+    /// The key under which the monitor is registered. It is also the monitor's name, unless you set
+    /// <see cref="QuorumMonitorSettings.Name"/>.
+    /// </param>
+    /// <param name="configuration">
+    /// The configuration section that contains the <see cref="QuorumMonitorSettings"/>, for example
+    /// <c>builder.Configuration.GetSection("Clusters:east")</c>.
+    /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The key is empty.</exception>
     public static IServiceCollection AddKeyedQuorumMonitor(
         this IServiceCollection services, string serviceKey, IConfiguration configuration)
