@@ -1,24 +1,31 @@
 namespace Quorum.Managed.AspNetCore;
 
-/// <summary>How an endpoint that requires quorum answers without it. Immutable.</summary>
+/// <summary>
+/// Options for <c>RequireQuorum</c>, which control how an endpoint responds while this node is not quorate. They are
+/// immutable.
+/// </summary>
 public sealed record RequireQuorumOptions
 {
     /// <summary>
-    /// Defaults to 5 s; from 1 s to a day. The value of the response header Retry-After, in whole seconds: when a
-    /// client should try again.
+    /// How long a client should wait before it tries again after a 503 response. The value is sent in the Retry-After
+    /// header, rounded up to whole seconds. Defaults to 5 s. Must be between 1 s and one day.
     /// </summary>
     public TimeSpan RetryAfter { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Defaults to <see langword="true"/>: <c>HttpContext.RequestAborted</c> is also cancelled when quorum is lost
-    /// while the endpoint runs. The request is then answered with 503 if the endpoint has written nothing, and is
-    /// aborted otherwise. A response that has begun, such as a WebSocket, is aborted at once.
+    /// Whether running requests are cancelled when quorum is lost. If <see langword="true"/>, a loss of quorum cancels
+    /// <c>HttpContext.RequestAborted</c>. If <see langword="false"/>, running requests continue without quorum.
+    /// Defaults to <see langword="true"/>.
     /// </summary>
+    /// <remarks>
+    /// A cancelled request gets status 503 if the endpoint has not written anything to the response. Otherwise the
+    /// request is aborted. A response that has already started, such as a WebSocket, is aborted immediately.
+    /// </remarks>
     public bool CancelOnLoss { get; init; } = true;
 
     /// <summary>
-    /// The key of the monitor, as given to <c>AddKeyedQuorumMonitor</c>; <see langword="null"/> for the monitor without
-    /// a key.
+    /// The key of the monitor to use, as passed to <c>AddKeyedQuorumMonitor</c>. Defaults to <see langword="null"/>,
+    /// which uses the monitor that was registered without a key.
     /// </summary>
     public string? ServiceKey { get; init; }
 
