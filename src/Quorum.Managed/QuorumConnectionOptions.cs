@@ -3,57 +3,87 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// How a <see cref="QuorumConnection"/> reaches the daemon and what it asks for. Immutable; checked when a connection
-/// is made.
+/// The options of a <see cref="QuorumConnection"/>, which specify how it connects to corosync and which notifications
+/// it receives. The options are immutable, and are validated when you connect.
 /// </summary>
 public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
 {
     /// <summary>
-    /// Which notifications the connection gets. Defaults to <see cref="QuorumModel.V1"/>, which needs corosync 3.1.0 or
-    /// newer.
+    /// The version of the quorum service's interface to use, which corosync calls the model. It determines which
+    /// notifications the connection receives. Defaults to <see cref="QuorumModel.V1"/>, which requires corosync 3.1.0
+    /// or newer.
     /// </summary>
     public QuorumModel Model { get; init; } = QuorumModel.V1;
 
     /// <summary>
-    /// Whether the daemon is known to be corosync 3 or newer. Defaults to <see langword="false"/>: before this process
-    /// first asks a daemon for model V1, it finds out the daemon's version from the cmap service, because corosync 2.x
-    /// could crash. If the daemon is a 2.x, or if cmap cannot be reached, connecting fails with
-    /// <see cref="CorosyncError.NotSupported"/>, and the daemon is not asked for V1. Set this to <see langword="true"/>
-    /// if cmap cannot be reached, or to save the check, which takes about as long as one connect for each daemon
-    /// process. A listener that is not bound to the service's name, <c>quorum</c>, is not corosync and is never
-    /// checked.
+    /// Whether to skip the check that corosync is version 3 or newer before requesting model V1, the newer interface of
+    /// the quorum service. That request can crash corosync 2.x, so set this to <see langword="true"/> only if you know
+    /// that corosync is version 3 or newer. Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The check reads the version from cmap, corosync's configuration service. If cmap cannot be reached, V1 is not
+    /// requested and connecting fails with <see cref="CorosyncError.NotSupported"/>. The same happens if corosync is
+    /// version 2.x, unless <see cref="FallBackToV0"/> allows the older interface.
+    /// </para>
+    /// <para>
+    /// Skip the check if cmap cannot be reached, or to save time. The check takes about as long as making one
+    /// connection, and your process runs it once for each corosync process.
+    /// </para>
+    /// <para>
+    /// corosync's socket is always named <c>quorum</c>. A server that listens under another name is not corosync, so it
+    /// is never checked.
+    /// </para>
+    /// </remarks>
     public bool AssumeModelV1 { get; init; }
 
     /// <summary>
-    /// Whether to use model V0 if the daemon does not have V1, which is the case with corosync 2.x and 3.0.x. Has an
-    /// effect only if <see cref="Model"/> is V1. <see cref="QuorumConnection.Model"/> returns the model that the
-    /// connection uses. Defaults to <see langword="null"/>: a <see cref="QuorumMonitor"/> does so, and
-    /// <see cref="QuorumConnection.Connect"/> does not. If cmap cannot be reached, connecting fails in both cases,
-    /// because a 2.x cannot be distinguished from a newer daemon.
+    /// Whether to use model V0, the older interface of the quorum service, if corosync does not support model V1.
+    /// corosync 2.x and 3.0.x support only V0. Defaults to <see langword="null"/>, which means <see langword="true"/>
+    /// for a <see cref="QuorumMonitor"/> and <see langword="false"/> for <see cref="QuorumConnection.Connect"/>.
     /// </summary>
     /// <remarks>
+    /// <para>
+    /// This option has an effect only if <see cref="Model"/> is V1. To find out which model a connection uses, read
+    /// <see cref="QuorumConnection.Model"/>.
+    /// </para>
+    /// <para>
     /// After a fallback, <see cref="QuorumCallbacks.QuorumChanged"/> is still called, unless <see cref="CallbacksV0"/>
-    /// is set. Its ring id has the sequence number, and node 0. <see cref="QuorumCallbacks.NodeListChanged"/> is never
-    /// called. <see cref="QuorumConnection.ReadNotificationsAsync"/> gives only <see cref="QuorumChangedV0"/>, so a
-    /// reader must handle that type too.
+    /// is set. The ring id that it receives has the correct sequence number, but its node id is 0.
+    /// <see cref="QuorumCallbacks.NodeListChanged"/> is never called.
+    /// <see cref="QuorumConnection.ReadNotificationsAsync"/> returns only <see cref="QuorumChangedV0"/> notifications,
+    /// so your code must handle that type too.
+    /// </para>
+    /// <para>
+    /// The version is read from cmap, corosync's configuration service. If cmap cannot be reached, corosync 2.x cannot
+    /// be distinguished from newer versions. Connecting then fails regardless of this option, unless
+    /// <see cref="AssumeModelV1"/> is set.
+    /// </para>
     /// </remarks>
     public bool? FallBackToV0 { get; init; }
 
     /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls with model V1, and after <see cref="FallBackToV0"/>.
-    /// Defaults to <see langword="null"/>. Not needed to read notifications otherwise. A <see cref="QuorumMonitor"/>
-    /// calls no callbacks.
+    /// The callbacks that <see cref="CorosyncConnection.Dispatch"/> calls if the connection uses model V1, the default
+    /// interface of the quorum service. <see cref="QuorumConnection.ReadNotificationsAsync"/> does not need them, and a
+    /// <see cref="QuorumMonitor"/> never calls them. Defaults to <see langword="null"/>.
     /// </summary>
+    /// <remarks>
+    /// If the connection has fallen back to model V0 (see <see cref="FallBackToV0"/>),
+    /// <see cref="QuorumCallbacks.QuorumChanged"/> is still called, unless <see cref="CallbacksV0"/> is set.
+    /// </remarks>
     public QuorumCallbacks? Callbacks { get; init; }
 
     /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls with model V0. Defaults to <see langword="null"/>. Not
-    /// needed to read notifications otherwise.
+    /// The callbacks that <see cref="CorosyncConnection.Dispatch"/> calls if the connection uses model V0, the older
+    /// interface of the quorum service. <see cref="QuorumConnection.ReadNotificationsAsync"/> does not need them.
+    /// Defaults to <see langword="null"/>.
     /// </summary>
     public QuorumCallbacksV0? CallbacksV0 { get; init; }
 
-    /// <summary>What <see cref="QuorumConnection.Context"/> is at first. Defaults to <see langword="null"/>.</summary>
+    /// <summary>
+    /// The initial value of <see cref="QuorumConnection.Context"/>, which is any object that you want to attach to the
+    /// connection. Defaults to <see langword="null"/>.
+    /// </summary>
     public object? Context { get; init; }
 
     // A new object each time, because .NET's configuration binder writes into the object that a property has.

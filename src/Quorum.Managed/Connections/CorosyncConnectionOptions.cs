@@ -4,39 +4,61 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// How a connection to one of corosync's services reaches the daemon, and within what limits. Immutable; checked when a
-/// connection is made.
+/// The options that all connections to corosync have in common, such as the address, the timeouts and the buffer size.
+/// The options are immutable, and are validated when you connect.
 /// </summary>
 public record CorosyncConnectionOptions
 {
     private OptionValue<int> _maxMessageSize = new(64 * 1024);
 
     /// <summary>
-    /// Where the daemon is. Defaults to <see cref="QuorumEndpoint.Default"/>: the value of the environment variable
-    /// QUORUM_ENDPOINT, or automatic if the variable is not set. An endpoint that is given here takes precedence over
-    /// the variable.
+    /// The address at which to connect to corosync. Defaults to <see cref="QuorumEndpoint.Default"/>, which uses the
+    /// environment variable QUORUM_ENDPOINT, or finds corosync automatically if that variable is not set. Any other
+    /// endpoint that you set here overrides the variable.
     /// </summary>
     public QuorumEndpoint Endpoint { get; init; } = QuorumEndpoint.Default;
 
     /// <summary>
-    /// The time limit for connecting. It includes finding the daemon, the handshake, mapping the shared memory, the
-    /// check for corosync 2.x, and the first request. Defaults to 5 s. <see cref="Timeout.InfiniteTimeSpan"/> waits
-    /// forever, as libquorum does.
+    /// The time limit for connecting to corosync. Defaults to 5 s. Must be greater than zero and at most one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait forever, as libquorum does.
     /// </summary>
+    /// <remarks>
+    /// The limit covers all steps together: finding corosync, the handshake, mapping the shared memory, checking
+    /// whether corosync is version 2.x, and the first request.
+    /// </remarks>
     public TimeSpan ConnectTimeout { get; init; } = IpcConnectionOptions.DefaultConnectTimeout;
 
     /// <summary>
-    /// The time limit for one request, including the wait for other threads' requests. Defaults to 5 s. During a change
-    /// of membership the daemon answers late. So if the limit is well below corosync's token timeout, requests fail
-    /// during each change. <see cref="Timeout.InfiniteTimeSpan"/> waits forever, as libquorum does.
+    /// The time limit for one request to corosync, including the time that it waits behind other requests on the same
+    /// connection. Defaults to 5 s. Must be greater than zero and at most one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait forever, as libquorum does.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// corosync delays its answers while the cluster's membership is changing. If this limit is much shorter than
+    /// corosync's totem token timeout (<c>totem.token</c>), requests fail during each change.
+    /// </para>
+    /// <para>
+    /// For its requests to the quorum service, a <see cref="QuorumMonitor"/> uses
+    /// <see cref="QuorumMonitorOptions.MaxStaleness"/> as the time limit instead.
+    /// </para>
+    /// </remarks>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The size in bytes of each of the connection's three rings in /dev/shm, 12328 bytes to 64 MiB. Defaults to 64
-    /// KiB, and for a monitor to the smallest size. The larger the rings are, the more undelivered events they hold
-    /// before the daemon has to keep them in its own memory. libquorum asks for 1 MiB.
+    /// The size in bytes of each of the connection's three ring buffers in /dev/shm, which is also the limit for the
+    /// size of a message. Defaults to 64 KiB, except that a <see cref="QuorumMonitor"/> defaults to 12,328 bytes. Must
+    /// be between 12,328 bytes and 64 MiB.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Larger ring buffers hold more unread notifications before corosync has to keep them in its own memory. For
+    /// comparison, libquorum requests 1 MiB.
+    /// </para>
+    /// <para>
+    /// A <see cref="CmapConnection"/> uses at least 36 KiB, and a <see cref="CpgConnection"/> always uses 1 MiB.
+    /// </para>
+    /// </remarks>
     public int MaxMessageSize
     {
         get => _maxMessageSize.Read(this);
@@ -44,20 +66,33 @@ public record CorosyncConnectionOptions
     }
 
     /// <summary>
-    /// The absolute path at which this process sees the daemon's /dev/shm. Defaults to <c>/dev/shm</c>.
+    /// The directory in which this process finds corosync's shared memory files. Change it if the node's /dev/shm is
+    /// mounted at another path, for example in a container. Defaults to <c>/dev/shm</c>. Must be an absolute path.
     /// </summary>
     public string SharedMemoryDirectory { get; init; } = "/dev/shm";
 
     /// <summary>
-    /// Users that are trusted in addition to root and this process's own user. They may listen at an address, and may
-    /// own the files of a connection to that listener in /dev/shm. Defaults to none. The uids are those that this
-    /// process sees. In a user namespace in which root has no uid, root appears as 65534, and so does every other user
-    /// without a uid. There, 65534 counts as root at an abstract address. At a path it does not, unless you add it
-    /// here. If you do, you trust everyone who can write to the socket's directory.
+    /// The ids of additional users that corosync may run as. The client connects only to a server that runs as root, as
+    /// this process's own user, or as one of these users. Defaults to an empty list.
     /// </summary>
+    /// <remarks>
+    /// <para>A server that runs as one of these users may also own the connection's files in /dev/shm.</para>
+    /// <para>
+    /// Specify the user ids as this process sees them. Inside a user namespace, every user that is not mapped into the
+    /// namespace appears as 65534, and that can include root.
+    /// </para>
+    /// <para>
+    /// If root is not mapped, the client treats 65534 as root when it connects to an abstract socket. When it connects
+    /// to a socket in the file system, it trusts 65534 only if you add that id to this list. If you add it, you trust
+    /// everyone who can write to the socket's directory.
+    /// </para>
+    /// </remarks>
     public IReadOnlyList<uint> AdditionalTrustedUids { get; init; } = [];
 
-    /// <summary>How a call waits for its response. Defaults to <see cref="WaitStrategy.Adaptive"/>.</summary>
+    /// <summary>
+    /// How a call waits for corosync's answer, for example by spinning or by sleeping. Defaults to
+    /// <see cref="WaitStrategy.Adaptive"/>.
+    /// </summary>
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
 
     // Null if the user has not chosen a size. A monitor then has its own default.

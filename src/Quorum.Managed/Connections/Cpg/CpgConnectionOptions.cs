@@ -3,34 +3,54 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// How a <see cref="CpgConnection"/> reaches the daemon, what it calls, and how this process appears to the other
-/// members. Immutable; checked when a connection is made.
+/// The options of a <see cref="CpgConnection"/>, which specify how it connects to corosync, which callbacks it calls,
+/// and how this process appears to the other members of the group. The options are immutable, and are validated when
+/// you connect.
 /// </summary>
 /// <remarks>
-/// <see cref="CorosyncConnectionOptions.MaxMessageSize"/> has no effect here. The rings always have 1 MiB each, because
-/// any member may send messages of that size, and with larger ones a client could harm the cluster.
+/// <see cref="CorosyncConnectionOptions.MaxMessageSize"/> has no effect on this type of connection, whose ring buffers
+/// always have 1 MiB each. They cannot be smaller, because any member may send a message of that size. They cannot be
+/// larger, because a larger message could crash corosync on all nodes.
 /// </remarks>
 public sealed record CpgConnectionOptions : CorosyncConnectionOptions
 {
-    /// <summary>The largest <see cref="MaxReceivedMessageSize"/>, in bytes: 1 GiB.</summary>
+    /// <summary>The highest value allowed for <see cref="MaxReceivedMessageSize"/>, in bytes (1 GiB).</summary>
     public const int LargestReceivedMessageSize = 1 << 30;
 
-    /// <inheritdoc cref="CfgConnectionOptions.Callbacks"/>
+    /// <summary>
+    /// The callbacks that <see cref="CorosyncConnection.Dispatch"/> calls for messages and membership changes.
+    /// <see cref="CpgConnection.ReadNotificationsAsync"/> does not need them. Defaults to <see langword="null"/>.
+    /// </summary>
     public CpgCallbacks? Callbacks { get; init; }
 
     /// <summary>
-    /// The number that tells this process apart from the node's other members of the group. Defaults to
-    /// <see langword="null"/>: the process id, or a random number above 2147483647 where the process id may not be
-    /// unique. That is so when the daemon runs in another PID namespace, when the number is taken, and after a join of
-    /// this process failed.
+    /// The number that distinguishes this process from other members of the group on the same node. Defaults to
+    /// <see langword="null"/>, which uses the operating system's process id, or a random number if that id might not be
+    /// unique.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The random number is greater than 2147483647. It is used if corosync runs in a PID namespace that this process
+    /// cannot see, or if a member on this node already uses the process id. It is also used if this process has
+    /// abandoned an earlier attempt to join the group, for example after a timeout.
+    /// </para>
+    /// <para>
+    /// If you set a number that a member on this node already uses, joining fails with
+    /// <see cref="CorosyncError.Exist"/>.
+    /// </para>
+    /// </remarks>
     public uint? ProcessId { get; init; }
 
     /// <summary>
-    /// The largest message to put together from fragments, in bytes, for each sender. Defaults to 16 MiB. Only libcpg
-    /// sends such messages: those above <see cref="CpgConnection.MaxMessageLength"/>. A larger one is reported by a
-    /// <see cref="QuorumException"/>.
+    /// The maximum size in bytes of a received message that arrives in fragments. Defaults to 16 MiB. Must be between
+    /// <see cref="CpgConnection.MaxMessageLength"/> (1,047,552 bytes) and 1 GiB.
     /// </summary>
+    /// <remarks>
+    /// Only programs that use libcpg send fragments, and they do so for messages longer than
+    /// <see cref="CpgConnection.MaxMessageLength"/>. The connection reassembles one message at a time for each sender.
+    /// If a message exceeds this limit, it is discarded, and the call that reads notifications throws a
+    /// <see cref="QuorumException"/>.
+    /// </remarks>
     public int MaxReceivedMessageSize { get; init; } = 16 * 1024 * 1024;
 
     // The connection has a group of its own, and sends only short messages. So the smallest rings are enough, and no
