@@ -5,15 +5,23 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-/// <summary>Where the daemon is: found automatically, or named by the address of its quorum service.</summary>
+/// <summary>
+/// Specifies where to connect to corosync. An endpoint either finds corosync automatically or holds the socket address
+/// of its quorum service.
+/// </summary>
 /// <remarks>
-/// libqb names a service's socket after the service, so the address of one service gives those of the others:
-/// <see cref="AddressesOf"/>. Immutable. Source: protocol-docs/handshake.md, "Finding the daemon".
+/// <para>
+/// Each of corosync's services has its own socket, which is named after the service. The addresses of the other
+/// services are therefore derived from the address of the quorum service (see <see cref="AddressesOf"/>).
+/// </para>
+/// <para>An endpoint is immutable. See "Finding the daemon" in protocol-docs/handshake.md in the repository.</para>
 /// </remarks>
 [TypeConverter(typeof(EndpointConverter))]
 public sealed record QuorumEndpoint
 {
-    /// <summary>The environment variable that <see cref="Default"/> reads: QUORUM_ENDPOINT.</summary>
+    /// <summary>
+    /// The name of the environment variable that <see cref="Default"/> reads, which is QUORUM_ENDPOINT.
+    /// </summary>
     public const string EnvironmentVariable = "QUORUM_ENDPOINT";
 
     private readonly IReadOnlyList<IpcAddress>? _addresses;
@@ -25,17 +33,25 @@ public sealed record QuorumEndpoint
     }
 
     /// <summary>
-    /// What the environment says when a connection is made: the endpoint in the variable QUORUM_ENDPOINT, and
-    /// <see cref="Automatic"/> where the variable is not set or empty. The default of
-    /// <see cref="CorosyncConnectionOptions.Endpoint"/>; any endpoint given there goes before the variable. A variable
-    /// that is not a valid endpoint fails the connection at <see cref="IpcStage.Resolve"/>.
+    /// The endpoint that reads the environment variable QUORUM_ENDPOINT each time a connection is made. If the variable
+    /// is not set or is empty, corosync is found automatically, as with <see cref="Automatic"/>.
     /// </summary>
+    /// <remarks>
+    /// This is the default value of <see cref="CorosyncConnectionOptions.Endpoint"/>. If you set that option to any
+    /// other endpoint, the variable is ignored. If the variable does not contain a valid endpoint, connecting fails at
+    /// the stage <see cref="IpcStage.Resolve"/>.
+    /// </remarks>
     public static QuorumEndpoint Default { get; } = new("default", addresses: null);
 
     /// <summary>
-    /// The abstract address <c>quorum</c> first, then the paths where builds of libqb put their sockets: /run/quorum,
-    /// /var/run/quorum and /tmp/quorum. A path is trusted only when root or this process's own user listens there.
+    /// The endpoint that looks for corosync at its usual addresses. It tries the abstract socket <c>quorum</c> first,
+    /// and then the socket files /run/quorum, /var/run/quorum and /tmp/quorum.
     /// </summary>
+    /// <remarks>
+    /// Which of these addresses corosync uses depends on how libqb was built. At any address, the server is trusted
+    /// only if it runs as root, as this process's own user, or as one of the
+    /// <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// </remarks>
     public static QuorumEndpoint Automatic { get; } = new("automatic",
     [
         IpcAddress.Abstract(WireLimits.ServiceName),
@@ -44,34 +60,41 @@ public sealed record QuorumEndpoint
         IpcAddress.Path("/tmp/quorum"),
     ]);
 
-    /// <summary>As <see cref="Parse"/> reads it.</summary>
+    /// <summary>
+    /// The endpoint as text, in the format that <see cref="Parse"/> accepts, for example <c>automatic</c> or
+    /// <c>abstract:quorum</c>.
+    /// </summary>
     public string Name { get; }
 
     /// <summary>
-    /// The addresses of the quorum service that are tried, in order. Of <see cref="Default"/>: what the environment
-    /// says now.
+    /// The socket addresses of the quorum service, in the order in which they are tried. For the endpoint
+    /// <see cref="Default"/>, they depend on the current value of the environment variable QUORUM_ENDPOINT.
     /// </summary>
-    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is not valid.</exception>
+    /// <exception cref="FormatException">
+    /// This endpoint is <see cref="Default"/>, and QUORUM_ENDPOINT does not contain a valid endpoint.
+    /// </exception>
     public IReadOnlyList<IpcAddress> Addresses => _addresses ?? FromEnvironment().Addresses;
 
-    /// <summary>An abstract socket name.</summary>
-    /// <param name="name">1 to 107 bytes, without the leading NUL.</param>
+    /// <summary>Creates an endpoint for an abstract Unix socket, which has a name but no file.</summary>
+    /// <param name="name">
+    /// The name of the socket, without the leading NUL character. It must be 1 to 107 bytes long.
+    /// </param>
     /// <returns>The endpoint.</returns>
-    /// <exception cref="ArgumentException">The name is not usable.</exception>
+    /// <exception cref="ArgumentException">The name is not a valid socket name.</exception>
     public static QuorumEndpoint Abstract(string name) => At(IpcAddress.Abstract(name));
 
-    /// <summary>A socket in the file system.</summary>
-    /// <param name="path">An absolute path of at most 107 bytes.</param>
+    /// <summary>Creates an endpoint for a Unix socket in the file system.</summary>
+    /// <param name="path">The absolute path of the socket. It must be at most 107 bytes long.</param>
     /// <returns>The endpoint.</returns>
-    /// <exception cref="ArgumentException">The path is not usable.</exception>
+    /// <exception cref="ArgumentException">The path is not a valid socket path.</exception>
     public static QuorumEndpoint Path(string path) => At(IpcAddress.Path(path));
 
-    /// <summary>
-    /// The endpoint in the environment variable QUORUM_ENDPOINT; <see cref="Automatic"/> where the variable is not set
-    /// or empty.
-    /// </summary>
-    /// <returns>Never <see cref="Default"/>.</returns>
-    /// <exception cref="FormatException">The variable is not a valid endpoint.</exception>
+    /// <summary>Reads the endpoint from the environment variable QUORUM_ENDPOINT.</summary>
+    /// <returns>
+    /// The endpoint in the variable, or <see cref="Automatic"/> if the variable is not set, is empty or contains
+    /// <c>default</c>. The result is never <see cref="Default"/>.
+    /// </returns>
+    /// <exception cref="FormatException">The variable does not contain a valid endpoint.</exception>
     public static QuorumEndpoint FromEnvironment()
     {
         string? text = Environment.GetEnvironmentVariable(EnvironmentVariable);
@@ -90,13 +113,16 @@ public sealed record QuorumEndpoint
         }
     }
 
-    /// <summary>Reads an endpoint as the command line and QUORUM_ENDPOINT write it.</summary>
+    /// <summary>
+    /// Converts text to an endpoint. The format is the same as on the command line and in the environment variable
+    /// QUORUM_ENDPOINT.
+    /// </summary>
     /// <param name="text">
-    /// <c>default</c>, <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c>, or just <c>/PATH</c>. Blanks and line
-    /// ends around it do not count.
+    /// The text to convert, which is <c>default</c>, <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> or just
+    /// <c>/PATH</c>. Leading and trailing white space, including line breaks, is ignored.
     /// </param>
     /// <returns>The endpoint.</returns>
-    /// <exception cref="FormatException">The text is none of these.</exception>
+    /// <exception cref="FormatException">The text is not a valid endpoint.</exception>
     public static QuorumEndpoint Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -122,17 +148,30 @@ public sealed record QuorumEndpoint
         }
     }
 
-    /// <summary>The addresses of a service of the same daemon, in the order of trying.</summary>
+    /// <summary>
+    /// Returns the socket addresses of one of corosync's services, in the order in which they are tried.
+    /// </summary>
     /// <param name="service">
-    /// The service's name in libqb: <c>quorum</c>, <c>votequorum</c>, <c>cmap</c>, <c>cfg</c>.
+    /// The name of the service, such as <c>quorum</c>, <c>votequorum</c>, <c>cmap</c>, <c>cfg</c> or <c>cpg</c>.
     /// </param>
     /// <returns>
-    /// Of the quorum service: <see cref="Addresses"/>. Of another: each of these with <c>quorum</c> at its end replaced
-    /// by the service's name. A path with another end gives the service's name in the same directory, and an abstract
-    /// name with another end gives <c>NAME-service</c>.
+    /// The addresses of the service. For <c>quorum</c>, they are the same as <see cref="Addresses"/>.
     /// </returns>
-    /// <exception cref="ArgumentException">The name is empty, or an address would become too long.</exception>
-    /// <exception cref="FormatException">This is <see cref="Default"/>, and QUORUM_ENDPOINT is not valid.</exception>
+    /// <remarks>
+    /// <para>
+    /// The address of any other service is derived from the address of the quorum service. If that address ends with
+    /// <c>quorum</c>, this ending is replaced with the service's name. For cmap, <c>/run/quorum</c> becomes
+    /// <c>/run/cmap</c>.
+    /// </para>
+    /// <para>
+    /// Otherwise, a path gets the service's name as its file name, so <c>/run/test.sock</c> becomes <c>/run/cmap</c>.
+    /// An abstract name gets a hyphen and the service's name appended, so <c>test</c> becomes <c>test-cmap</c>.
+    /// </para>
+    /// </remarks>
+    /// <exception cref="ArgumentException">The service's name is empty, or an address would be too long.</exception>
+    /// <exception cref="FormatException">
+    /// This endpoint is <see cref="Default"/>, and QUORUM_ENDPOINT does not contain a valid endpoint.
+    /// </exception>
     public IReadOnlyList<IpcAddress> AddressesOf(string service)
     {
         ArgumentException.ThrowIfNullOrEmpty(service);
@@ -141,17 +180,20 @@ public sealed record QuorumEndpoint
             : [.. Addresses.Select(address => Sibling(address, service))];
     }
 
-    /// <summary>Whether another endpoint leads to the same place.</summary>
-    /// <param name="other">The other; may be <see langword="null"/>.</param>
-    /// <returns><see langword="true"/> when the names are the same: they tell the addresses.</returns>
+    /// <summary>
+    /// Determines whether this endpoint has the same <see cref="Name"/> as another one. Endpoints with the same name
+    /// have the same addresses.
+    /// </summary>
+    /// <param name="other">The endpoint to compare with, or <see langword="null"/>.</param>
+    /// <returns><see langword="true"/> if the names are equal, otherwise <see langword="false"/>.</returns>
     public bool Equals(QuorumEndpoint? other) =>
         other is not null && string.Equals(Name, other.Name, StringComparison.Ordinal);
 
     /// <inheritdoc/>
     public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(Name);
 
-    /// <summary>The endpoint's name.</summary>
-    /// <returns>As <see cref="Parse"/> reads it.</returns>
+    /// <summary>Returns the endpoint as text.</summary>
+    /// <returns>The endpoint's <see cref="Name"/>, in the format that <see cref="Parse"/> accepts.</returns>
     public override string ToString() => Name;
 
     internal static QuorumEndpoint At(IpcAddress address) => new(address.ToString(), [address]);

@@ -4,23 +4,30 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// An operation on the quorum service failed. The base of the exceptions that this library throws for reasons outside
-/// the program.
+/// The exception that is thrown when an operation on one of corosync's services fails. It is the base class of the
+/// exceptions that this library throws for causes outside your program.
 /// </summary>
 /// <remarks>
-/// Misuse throws the usual exceptions of .NET instead: <see cref="ArgumentException"/>,
-/// <see cref="ObjectDisposedException"/> (where libquorum returns CS_ERR_BAD_HANDLE),
-/// <see cref="OperationCanceledException"/>. A request whose time limit has passed throws this class itself, with
-/// <see cref="CorosyncError.TryAgain"/> and ETIMEDOUT. The connection normally stays usable.
+/// <para>
+/// A request that times out throws this class itself, with the error <see cref="CorosyncError.TryAgain"/> and the error
+/// number ETIMEDOUT. The connection normally remains usable.
+/// </para>
+/// <para>
+/// Incorrect use and cancellation throw the usual .NET exceptions instead, such as <see cref="ArgumentException"/>,
+/// <see cref="ObjectDisposedException"/> and <see cref="OperationCanceledException"/>.
+/// <see cref="ObjectDisposedException"/> corresponds to libquorum's CS_ERR_BAD_HANDLE.
+/// </para>
 /// </remarks>
 public class QuorumException : Exception
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="error">What libquorum returns in this case.</param>
-    /// <param name="errno">The Linux error number; 0 for none.</param>
-    /// <param name="stage">Where it happened.</param>
-    /// <param name="message">What was tried, what happened and what to do.</param>
-    /// <param name="innerException">The cause; may be <see langword="null"/>.</param>
+    /// <summary>Creates an exception for a failed operation on one of corosync's services.</summary>
+    /// <param name="error">The error code that libquorum would return for this failure.</param>
+    /// <param name="errno">The Linux error number, or 0 if there is none.</param>
+    /// <param name="stage">The stage of the communication with corosync at which the error occurred.</param>
+    /// <param name="message">
+    /// A message that describes what was attempted, what happened and what to do about it.
+    /// </param>
+    /// <param name="innerException">The exception that caused this one, or <see langword="null"/>.</param>
     public QuorumException(
         CorosyncError error, int errno, IpcStage stage, string message, Exception? innerException = null)
         : base(message, innerException)
@@ -30,38 +37,46 @@ public class QuorumException : Exception
         Stage = stage;
     }
 
-    /// <summary>What libquorum returns in this case (<c>cs_error_t</c>).</summary>
+    /// <summary>The error code that libquorum would return for this failure (<c>cs_error_t</c>).</summary>
     public CorosyncError Error { get; }
 
-    /// <summary>The Linux error number that describes it (positive); 0 when there is none.</summary>
+    /// <summary>The Linux error number (errno) of the failure as a positive value, or 0 if there is none.</summary>
     public int Errno { get; }
 
-    /// <summary>Where on the way it happened.</summary>
+    /// <summary>
+    /// The stage of the communication with corosync at which the error occurred, such as connecting or making a
+    /// request.
+    /// </summary>
     public IpcStage Stage { get; }
 
     /// <summary>
-    /// Whether trying the same again, on a new connection if this one is closed, can succeed with nothing changed: the
-    /// daemon starts, restarts, is overloaded or changes membership.
+    /// Whether the failure is temporary, so that a retry can succeed without any change on your part. This is the case
+    /// if corosync is starting, restarting or overloaded, or if the cluster's membership is changing. If the connection
+    /// has closed, retry on a new connection.
     /// </summary>
     public virtual bool IsTransient =>
         Error is CorosyncError.TryAgain or CorosyncError.Timeout or CorosyncError.Busy or CorosyncError.Interrupt;
 }
 
 /// <summary>
-/// A connection could not be made: no daemon, not allowed, no answer in time, or its shared memory is out of reach.
+/// The exception that is thrown when a connection to corosync cannot be made. Typically, corosync is not running,
+/// refused this user or did not answer in time, or its shared memory cannot be accessed.
 /// </summary>
 /// <remarks>
-/// The message names what was tried and what to do; <see cref="QuorumException.Stage"/> how far it got.
-/// See docs/errors.md, and for a daemon without model V1 docs/compatibility.md.
+/// The message describes what was attempted and what to do about it. <see cref="QuorumException.Stage"/> shows how far
+/// the attempt got. See docs/errors.md in the repository. If the message says that corosync is too old, see
+/// docs/compatibility.md.
 /// </remarks>
 public sealed class QuorumConnectException : QuorumException
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="error">What libquorum's initialize returns in this case.</param>
-    /// <param name="errno">The Linux error number; 0 for none.</param>
-    /// <param name="stage">Where it happened.</param>
-    /// <param name="message">What was tried, what happened and what to do.</param>
-    /// <param name="innerException">The cause; may be <see langword="null"/>.</param>
+    /// <summary>Creates an exception for a failed attempt to connect to corosync.</summary>
+    /// <param name="error">The error code that libquorum's initialize functions would return for this failure.</param>
+    /// <param name="errno">The Linux error number, or 0 if there is none.</param>
+    /// <param name="stage">The stage of the communication with corosync at which the error occurred.</param>
+    /// <param name="message">
+    /// A message that describes what was attempted, what happened and what to do about it.
+    /// </param>
+    /// <param name="innerException">The exception that caused this one, or <see langword="null"/>.</param>
     public QuorumConnectException(
         CorosyncError error, int errno, IpcStage stage, string message, Exception? innerException = null)
         : base(error, errno, stage, message, innerException)
@@ -69,9 +84,13 @@ public sealed class QuorumConnectException : QuorumException
     }
 
     /// <summary>
-    /// Whether a later attempt can succeed although nothing is changed here. This includes a daemon that is not running
-    /// now, but not one that has answered and whose sockets are in another network namespace.
+    /// Whether a later attempt to connect can succeed without any change on your part. For example, this is
+    /// <see langword="true"/> if corosync is not running at the moment.
     /// </summary>
+    /// <remarks>
+    /// It is <see langword="false"/> if corosync answered, but uses the socket transport and runs in another network
+    /// namespace.
+    /// </remarks>
     public override bool IsTransient =>
         base.IsTransient
             || Errno is Ipc.Errno.ECONNRESET or Ipc.Errno.EPIPE or Ipc.Errno.ENOTCONN or Ipc.Errno.EADDRINUSE
@@ -79,12 +98,14 @@ public sealed class QuorumConnectException : QuorumException
             || (Stage == IpcStage.Connect && Errno == Ipc.Errno.ENOENT);
 }
 
-/// <summary>The daemon understood a request and answered with an error. The connection stays usable.</summary>
+/// <summary>
+/// The exception that is thrown when corosync answers a request with an error. The connection remains usable.
+/// </summary>
 public sealed class QuorumRefusedException : QuorumException
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="error">The daemon's answer.</param>
-    /// <param name="message">What was asked and what the answer means.</param>
+    /// <summary>Creates an exception for a request that corosync refused.</summary>
+    /// <param name="error">The error code that corosync returned.</param>
+    /// <param name="message">A message that describes the request and what the error means.</param>
     public QuorumRefusedException(CorosyncError error, string message)
         : base(error, 0, IpcStage.Request, message)
     {
@@ -92,27 +113,32 @@ public sealed class QuorumRefusedException : QuorumException
 }
 
 /// <summary>
-/// An established connection has ended: the daemon went away or broke the protocol. Connect again.
+/// The exception that is thrown when an established connection has ended, because corosync stopped or violated the
+/// protocol. To continue, make a new connection.
 /// </summary>
 /// <remarks>
-/// Each later call on the connection throws one of these; the inner exceptions lead to the first reason.
+/// Every later call on the same connection also throws this exception. The inner exceptions contain the original cause.
 /// </remarks>
 public sealed class QuorumConnectionClosedException : QuorumException
 {
-    /// <summary>Creates it.</summary>
+    /// <summary>Creates an exception for a connection that has ended.</summary>
     /// <param name="error">
-    /// What libquorum returns in this case: <see cref="CorosyncError.Library"/> when the daemon went away.
+    /// The error code that libquorum would return for this failure. It is <see cref="CorosyncError.Library"/> if
+    /// corosync has stopped.
     /// </param>
-    /// <param name="errno">The Linux error number; 0 for none.</param>
-    /// <param name="stage">What was being done.</param>
-    /// <param name="message">What happened.</param>
-    /// <param name="innerException">The first reason; may be <see langword="null"/>.</param>
+    /// <param name="errno">The Linux error number, or 0 if there is none.</param>
+    /// <param name="stage">The stage of the communication with corosync at which the error occurred.</param>
+    /// <param name="message">A message that describes what happened.</param>
+    /// <param name="innerException">The original cause, or <see langword="null"/>.</param>
     public QuorumConnectionClosedException(
         CorosyncError error, int errno, IpcStage stage, string message, Exception? innerException = null)
         : base(error, errno, stage, message, innerException)
     {
     }
 
-    /// <summary>Always: a new connection can succeed as soon as the daemon is back.</summary>
+    /// <summary>
+    /// Whether a retry can succeed. This is always <see langword="true"/>, because you can make a new connection as
+    /// soon as corosync is running again.
+    /// </summary>
     public override bool IsTransient => true;
 }

@@ -8,24 +8,25 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// A connection to one of corosync's services. This base class has the address, the events and the end of the
-/// connection. Each service has its own type, with the service's requests: <see cref="QuorumConnection"/>,
-/// <see cref="VoteQuorumConnection"/>, <see cref="CmapConnection"/>, <see cref="CfgConnection"/> and
+/// The base class of the connections to corosync's services. It provides the server's address, the dispatching of
+/// notifications, and disposal. The requests of each service are in a derived class: <see cref="QuorumConnection"/>,
+/// <see cref="VoteQuorumConnection"/>, <see cref="CmapConnection"/>, <see cref="CfgConnection"/> or
 /// <see cref="CpgConnection"/>.
 /// </summary>
 /// <remarks>
 /// <para>
-/// A connection has no thread and no background task of its own. It only works during your calls, or to clean up after
-/// one that was given up, and costs nothing while it is idle.
+/// A connection has no thread or background task of its own, and costs nothing while it is idle. It does work only
+/// during your calls, and to clean up after a call that was cancelled or timed out.
 /// </para>
 /// <para>
-/// Thread-safe: any number of threads may call at the same time. Their requests are sent one after the other. Only one
-/// reader should read notifications. If two read at the same time, each gets only a part of them.
+/// A connection is thread-safe. Any number of threads may call it at the same time, and their requests are sent one
+/// after the other. Read notifications in only one place, because two concurrent readers would each receive only some
+/// of them.
 /// </para>
 /// <para>
-/// After the daemon has gone away, every call throws <see cref="QuorumConnectionClosedException"/>. Make a new
-/// connection then. After <see cref="Dispose"/> every call throws <see cref="ObjectDisposedException"/>, where
-/// corosync's libraries return CS_ERR_BAD_HANDLE.
+/// After corosync has stopped, every call throws <see cref="QuorumConnectionClosedException"/>, and you must make a new
+/// connection. After <see cref="Dispose"/>, every call throws <see cref="ObjectDisposedException"/>, which corresponds
+/// to CS_ERR_BAD_HANDLE in corosync's C libraries.
 /// </para>
 /// </remarks>
 [SuppressMessage("Design", "CA1063", Justification = NoFinalizer)]
@@ -47,29 +48,29 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         _largestEvent = largestEvent;
     }
 
-    /// <summary>Where the daemon's service was found.</summary>
+    /// <summary>The socket address at which this connection reached corosync's service.</summary>
     public IpcAddress Address => Ipc.Address;
 
-    /// <summary>How messages are transported. The daemon decides this.</summary>
+    /// <summary>Whether this connection uses shared memory or sockets. corosync makes this choice.</summary>
     public IpcConnectionType ConnectionType => Ipc.ConnectionType;
 
     /// <summary>
-    /// The daemon's process, as the kernel reports it. The process id is 0 if the daemon runs in a PID namespace that
-    /// this process cannot see.
+    /// The process id, user id and group id of corosync, as the kernel reports them. The process id is 0 if corosync
+    /// runs in a PID namespace that this process cannot see.
     /// </summary>
     public PeerCredentials Daemon => Ipc.Peer;
 
     /// <summary>
-    /// A descriptor for your own poll or epoll loop (quorum_fd_get(3) and similar functions). It polls readable while
-    /// <see cref="Dispatch"/> with <see cref="DispatchFlags.One"/> would not wait, because there is an event, or
-    /// because the daemon has ended.
+    /// A file descriptor for your own poll or epoll loop (quorum_fd_get(3) and similar functions). It is readable while
+    /// a notification is pending, and after corosync has stopped. In both cases, <see cref="Dispatch"/> with
+    /// <see cref="DispatchFlags.One"/> would not have to wait.
     /// </summary>
     /// <remarks>
-    /// Use it only for polling. It is a duplicate, which <see cref="Dispose()"/> closes. You may also close it
-    /// yourself.
+    /// Use the descriptor only for polling. It is a duplicate of the connection's own descriptor, so you may close it
+    /// yourself. Otherwise, <see cref="Dispose()"/> closes it.
     /// </remarks>
     /// <exception cref="QuorumException">This process has reached its limit of open files.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     [SuppressMessage("Design", "CA1065", Justification = "A call on a connection that was closed says so.")]
     public SafeHandle PollHandle
     {
@@ -91,42 +92,47 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     internal TimeSpan RequestTimeout { get; }
 
     /// <summary>
-    /// Handles events: calls the callbacks from the options on this thread (quorum_dispatch(3) and similar functions).
+    /// Handles notifications from corosync by calling your callbacks on the current thread (quorum_dispatch(3) and
+    /// similar functions).
     /// </summary>
-    /// <param name="flags">How many events, and whether to wait for them.</param>
+    /// <param name="flags">How many notifications to handle, and whether to wait for them.</param>
     /// <param name="cancellationToken">
-    /// Ends the call between two events, or while it waits. With a token that can be cancelled, each wait creates a
-    /// pipe and allocates memory. Handling an event does not.
+    /// Cancels the call while it waits, or between two notifications. If the token can be cancelled, each wait creates
+    /// a pipe and allocates memory. Handling a notification has no such cost.
     /// </param>
     /// <returns>
-    /// How many events were handled, those without a callback included. With
-    /// <see cref="DispatchFlags.OneNonBlocking"/>, 0 corresponds to libquorum's CS_ERR_TRY_AGAIN.
+    /// The number of notifications that were handled, including those that have no callback. With
+    /// <see cref="DispatchFlags.OneNonBlocking"/>, a result of 0 corresponds to libquorum's CS_ERR_TRY_AGAIN.
     /// </returns>
     /// <remarks>
-    /// <para><see cref="DispatchFlags.Blocking"/> never returns: it ends with one of the exceptions below, usually
-    /// ObjectDisposedException.</para>
     /// <para>
-    /// A callback may call any member of the connection. A nested Dispatch handles the next events, and the lists of
-    /// the outer call stay valid. If a callback calls Dispose, no further callback is called, and Dispatch throws
-    /// ObjectDisposedException, where libquorum returns CS_ERR_BAD_HANDLE.
+    /// With <see cref="DispatchFlags.Blocking"/>, this method never returns normally. It ends by throwing an exception,
+    /// usually <see cref="ObjectDisposedException"/>.
     /// </para>
     /// <para>
-    /// An exception from a callback reaches the caller of Dispatch unchanged. The event counts as handled, later events
-    /// wait for the next call, and the connection stays usable.
+    /// A callback may use any member of the connection. If it calls <c>Dispatch</c>, the nested call handles the next
+    /// notifications, and the lists that were passed to the outer callback remain valid. If it calls <c>Dispose</c>, no
+    /// further callbacks are called, and <c>Dispatch</c> throws <see cref="ObjectDisposedException"/>.
     /// </para>
     /// <para>
-    /// If two threads dispatch at the same time, each gets only a part of the events. The same is true for Dispatch and
-    /// ReadNotificationsAsync.
+    /// If a callback throws an exception, <c>Dispatch</c> passes it on to its caller unchanged. The notification counts
+    /// as handled, later notifications wait for the next call, and the connection remains usable.
+    /// </para>
+    /// <para>
+    /// If two threads call <c>Dispatch</c> at the same time, each receives only some of the notifications. The same
+    /// happens if you use <c>Dispatch</c> and <c>ReadNotificationsAsync</c> at the same time.
     /// </para>
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// Not one of the flags (libquorum: CS_ERR_INVALID_PARAM).
+    /// <paramref name="flags"/> is <see cref="DispatchFlags.None"/> or an undefined value. This corresponds to
+    /// libquorum's CS_ERR_INVALID_PARAM.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
-    /// The daemon went away or broke the protocol. Events that came before were handled.
+    /// The connection has ended, because corosync stopped or violated the protocol. The notifications that arrived
+    /// earlier are handled before this exception is thrown.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
-    /// The connection was disposed, before or during the call (libquorum: CS_ERR_BAD_HANDLE).
+    /// The connection was disposed before or during the call. This corresponds to libquorum's CS_ERR_BAD_HANDLE.
     /// </exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public int Dispatch(DispatchFlags flags, CancellationToken cancellationToken = default)
@@ -175,11 +181,12 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes the connection. Calls in progress on other threads end with an exception. Any thread may call it, any
-    /// number of times.
+    /// Closes the connection. Calls that are in progress on other threads end with an exception. You may call this
+    /// method from any thread, and more than once.
     /// </summary>
     /// <remarks>
-    /// If corosync has not yet taken the last messages of a <see cref="CpgConnection"/>, this waits up to 1 s for that.
+    /// A <see cref="CpgConnection"/> first waits up to 1 s for corosync to accept any messages that you have already
+    /// sent.
     /// </remarks>
     public void Dispose()
     {
@@ -189,9 +196,9 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
 
     /// <inheritdoc cref="Dispose()"/>
     /// <returns>
-    /// Completes when the connection is closed. After a <see cref="CpgConnection.JoinAsync"/> that was cancelled or has
-    /// timed out, it waits up to 5 s until corosync has taken the join back, so that the process can end without
-    /// leaving a dead member in the group.
+    /// A task that completes when the connection is closed. If a call to <see cref="CpgConnection.JoinAsync"/> was
+    /// cancelled or timed out, the task also waits up to 5 s for corosync to undo that join. Your process can then exit
+    /// without leaving a dead member in the group.
     /// </returns>
     public async ValueTask DisposeAsync()
     {

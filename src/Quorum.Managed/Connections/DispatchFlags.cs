@@ -3,26 +3,29 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorum.Managed;
 
 /// <summary>
-/// What <see cref="CorosyncConnection.Dispatch"/> does: <c>cs_dispatch_flags_t</c>, with its values. The values are
-/// alternatives and do not combine.
+/// Specifies how many notifications <see cref="CorosyncConnection.Dispatch"/> handles, and whether it waits for them.
+/// The values cannot be combined.
 /// </summary>
-/// <remarks>Source: quorum_dispatch(3).</remarks>
+/// <remarks>The values are the same as those of <c>cs_dispatch_flags_t</c>. See quorum_dispatch(3).</remarks>
 [SuppressMessage("Design", "CA1027:Mark enums with FlagsAttribute", Justification = "They are alternatives.")]
 [SuppressMessage("Naming", "CA1726:Use preferred terms", Justification = "corosync's term.")]
 public enum DispatchFlags
 {
-    /// <summary>Not set; refused.</summary>
+    /// <summary>No mode is selected. <see cref="CorosyncConnection.Dispatch"/> rejects this value.</summary>
     None = 0,
 
-    /// <summary>Waits for one event and handles it (CS_DISPATCH_ONE).</summary>
+    /// <summary>Waits for one notification and handles it (CS_DISPATCH_ONE).</summary>
     One = 1,
 
-    /// <summary>Handles all events that are there; never waits (CS_DISPATCH_ALL).</summary>
+    /// <summary>Handles all pending notifications, and never waits for more (CS_DISPATCH_ALL).</summary>
     All = 2,
 
-    /// <summary>Handles events, and waits for more, until the connection ends (CS_DISPATCH_BLOCKING).</summary>
+    /// <summary>
+    /// Keeps handling notifications and waiting for more, until the connection ends or the call is cancelled
+    /// (CS_DISPATCH_BLOCKING).
+    /// </summary>
     Blocking = 3,
 
-    /// <summary>Handles one event if one is there; never waits (CS_DISPATCH_ONE_NONBLOCKING).</summary>
+    /// <summary>Handles one notification if one is pending, and never waits (CS_DISPATCH_ONE_NONBLOCKING).</summary>
     OneNonBlocking = 4,
 }

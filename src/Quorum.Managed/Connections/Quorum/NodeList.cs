@@ -6,8 +6,10 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-/// <summary>An immutable list of nodes, equal to another that has the same nodes in the same order.</summary>
-/// <remarks>Safe to share between threads. A list allocates one array, and an empty list allocates nothing.</remarks>
+/// <summary>
+/// An immutable list of node ids. Two lists are equal if they contain the same nodes in the same order.
+/// </summary>
+/// <remarks>A list is safe to share between threads. It allocates one array, or nothing if it is empty.</remarks>
 [CollectionBuilder(typeof(NodeList), nameof(Create))]
 [SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "corosync's term.")]
 public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
@@ -19,12 +21,12 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
     /// <summary>The empty list.</summary>
     public static NodeList Empty => default;
 
-    /// <summary>How many nodes.</summary>
+    /// <summary>The number of nodes in the list.</summary>
     public int Count => _nodes?.Length ?? 0;
 
-    /// <summary>One node.</summary>
-    /// <param name="index">From 0 to <see cref="Count"/> - 1.</param>
-    /// <returns>The node.</returns>
+    /// <summary>Gets the node at the specified position in the list.</summary>
+    /// <param name="index">The position of the node, from 0 to <see cref="Count"/> - 1.</param>
+    /// <returns>The id of the node.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The index is out of range.</exception>
     public NodeId this[int index]
     {
@@ -35,19 +37,19 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
         }
     }
 
-    /// <summary>Makes a list by copying.</summary>
-    /// <param name="nodes">The nodes.</param>
-    /// <returns>The list.</returns>
+    /// <summary>Creates a list that contains a copy of the specified nodes.</summary>
+    /// <param name="nodes">The nodes to copy.</param>
+    /// <returns>The new list.</returns>
     public static NodeList Create(ReadOnlySpan<NodeId> nodes) =>
         nodes.IsEmpty ? default : new NodeList(nodes.ToArray());
 
-    /// <summary>The nodes without copying; valid for as long as the list is referenced.</summary>
-    /// <returns>The nodes.</returns>
+    /// <summary>Returns the nodes as a span, without copying them.</summary>
+    /// <returns>A span of the nodes, which remains valid for as long as the list is referenced.</returns>
     public ReadOnlySpan<NodeId> AsSpan() => _nodes;
 
-    /// <summary>Whether a node is in the list.</summary>
-    /// <param name="node">The node.</param>
-    /// <returns><see langword="true"/> when it is.</returns>
+    /// <summary>Determines whether the list contains a node.</summary>
+    /// <param name="node">The node to look for.</param>
+    /// <returns><see langword="true"/> if the list contains the node, otherwise <see langword="false"/>.</returns>
     public bool Contains(NodeId node) => AsSpan().Contains(node);
 
     /// <inheritdoc/>
@@ -64,8 +66,8 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
         return hash.ToHashCode();
     }
 
-    /// <summary>The node ids between brackets.</summary>
-    /// <returns>For example <c>[1 2 3]</c>.</returns>
+    /// <summary>Formats the list as node ids in square brackets.</summary>
+    /// <returns>A string such as <c>[1 2 3]</c>.</returns>
     public override string ToString() => "[" + string.Join(' ', this) + "]";
 
     /// <inheritdoc/>
@@ -73,16 +75,16 @@ public readonly struct NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Whether two lists have the same nodes in the same order.</summary>
-    /// <param name="left">One list.</param>
-    /// <param name="right">The other.</param>
-    /// <returns><see langword="true"/> when they have.</returns>
+    /// <summary>Determines whether two lists contain the same nodes in the same order.</summary>
+    /// <param name="left">The first list.</param>
+    /// <param name="right">The second list.</param>
+    /// <returns><see langword="true"/> if the lists are equal, otherwise <see langword="false"/>.</returns>
     public static bool operator ==(NodeList left, NodeList right) => left.Equals(right);
 
-    /// <summary>Whether two lists differ.</summary>
-    /// <param name="left">One list.</param>
-    /// <param name="right">The other.</param>
-    /// <returns><see langword="true"/> when they do.</returns>
+    /// <summary>Determines whether two lists differ in their nodes or in the order of their nodes.</summary>
+    /// <param name="left">The first list.</param>
+    /// <param name="right">The second list.</param>
+    /// <returns><see langword="true"/> if the lists differ, otherwise <see langword="false"/>.</returns>
     public static bool operator !=(NodeList left, NodeList right) => !left.Equals(right);
 
     // Not LINQ's Except, whose sets each process would have to compile just when corosync has restarted.

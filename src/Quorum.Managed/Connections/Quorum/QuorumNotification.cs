@@ -4,10 +4,11 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// What the daemon reports to a connection that tracks: <see cref="QuorumChanged"/> or <see cref="NodeListChanged"/>,
-/// and <see cref="QuorumChangedV0"/> with model V0.
+/// The base type of the notifications that a <see cref="QuorumConnection"/> receives after you call
+/// <see cref="QuorumConnection.TrackStart"/>. A notification is a <see cref="QuorumChanged"/> or a
+/// <see cref="NodeListChanged"/>. If the connection uses the older model V0, it is a <see cref="QuorumChangedV0"/>.
 /// </summary>
-/// <remarks>Immutable; safe to keep and to share between threads.</remarks>
+/// <remarks>Notifications are immutable, so you can keep them and share them between threads.</remarks>
 [JsonDerivedType(typeof(QuorumChanged))]
 [JsonDerivedType(typeof(NodeListChanged))]
 [JsonDerivedType(typeof(QuorumChangedV0))]
@@ -19,35 +20,64 @@ public abstract record QuorumNotification
 }
 
 /// <summary>
-/// The quorum state, at the start of tracking, when the membership changes, and when this node gains or loses quorum
-/// (model V1). It does not come if only the votes change.
+/// A notification of the quorum state. corosync sends it when this node gains or loses quorum, and when the cluster's
+/// membership changes. It is not sent if only the votes change.
 /// </summary>
-/// <param name="Quorate">Whether this node is in a quorate partition.</param>
-/// <param name="RingId">The membership that this holds for.</param>
-/// <param name="Members">The nodes in it, as the daemon lists them.</param>
+/// <param name="Quorate">Whether this node is quorate.</param>
+/// <param name="RingId">The id of the membership that this quorum state applies to.</param>
+/// <param name="Members">The nodes in the membership, in the order in which corosync lists them.</param>
 /// <remarks>
-/// It usually follows the <see cref="NodeListChanged"/> of the same ring, but not always. A node can gain or lose
-/// quorum without a change of membership, and a new membership can begin before the quorum of the previous one is
-/// known. So compare the ring ids. Source: quorum_model_initialize(3), protocol-docs/quorum-messages.md.
+/// <para>
+/// corosync also sends the current state when you call <see cref="QuorumConnection.TrackStart"/> with
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
+/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// </para>
+/// <para>
+/// This notification usually follows a <see cref="NodeListChanged"/> with the same ring id, but not always, so compare
+/// the ring ids. A node can gain or lose quorum without a change of membership. A new membership can also begin before
+/// the quorum state of the previous one is known.
+/// </para>
+/// <para>
+/// Only connections that use model V1 receive it. See quorum_model_initialize(3), and protocol-docs/quorum-messages.md
+/// in the repository.
+/// </para>
 /// </remarks>
 public sealed record QuorumChanged(bool Quorate, RingId RingId, NodeList Members) : QuorumNotification;
 
-/// <summary>The membership, at the start of tracking and whenever it changes (model V1).</summary>
-/// <param name="RingId">The membership.</param>
-/// <param name="Members">The nodes in it.</param>
-/// <param name="Joined">The nodes that were not in the membership before. Empty in the first notification.</param>
+/// <summary>A notification of the cluster's membership. corosync sends it whenever the membership changes.</summary>
+/// <param name="RingId">The id of the membership.</param>
+/// <param name="Members">The nodes in the membership.</param>
+/// <param name="Joined">
+/// The nodes that joined in this change. The list is empty if the notification reports the current membership in
+/// response to <see cref="QuorumConnection.TrackStart"/>.
+/// </param>
 /// <param name="Left">
-/// The nodes that were in the membership before and left it. Empty in the first notification.
+/// The nodes that left in this change. The list is empty if the notification reports the current membership in response
+/// to <see cref="QuorumConnection.TrackStart"/>.
 /// </param>
 /// <remarks>
-/// A node that leaves and returns within the token timeout is in both lists. Source: quorum_model_initialize(3).
+/// <para>
+/// corosync also sends the current membership when you call <see cref="QuorumConnection.TrackStart"/> with
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
+/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// </para>
+/// <para>
+/// A node that leaves and returns within corosync's totem token timeout is listed in both <see cref="Joined"/> and
+/// <see cref="Left"/>.
+/// </para>
+/// <para>Only connections that use model V1 receive this notification. See quorum_model_initialize(3).</para>
 /// </remarks>
 public sealed record NodeListChanged(RingId RingId, NodeList Members, NodeList Joined, NodeList Left)
     : QuorumNotification;
 
-/// <summary>The quorum state, as model V0 reports it: the ring's sequence number without its node.</summary>
-/// <param name="Quorate">Whether this node is in a quorate partition.</param>
-/// <param name="RingSequence">The sequence number of the ring. Both halves of a partition can have the same.</param>
-/// <param name="Members">The nodes in the ring, as the daemon lists them.</param>
-/// <remarks>Source: quorum_initialize(3).</remarks>
+/// <summary>
+/// A notification of the quorum state on a connection that uses model V0, the older interface of the quorum service. It
+/// has only the sequence number of the ring id, and not the node id.
+/// </summary>
+/// <param name="Quorate">Whether this node is quorate.</param>
+/// <param name="RingSequence">
+/// The sequence number of the membership's ring id. Both sides of a network partition can have the same number.
+/// </param>
+/// <param name="Members">The nodes in the membership, in the order in which corosync lists them.</param>
+/// <remarks>See quorum_initialize(3).</remarks>
 public sealed record QuorumChangedV0(bool Quorate, ulong RingSequence, NodeList Members) : QuorumNotification;
