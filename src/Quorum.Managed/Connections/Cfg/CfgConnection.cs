@@ -6,17 +6,21 @@ using Quorum.Managed.Protocol.Cfg;
 namespace Quorum.Managed;
 
 /// <summary>
-/// For tools that show nodes and links, or that have a say before corosync stops. Other programs use
-/// <see cref="QuorumMonitor"/>. This connection to corosync's cfg service only reads: this node's id, the state of
-/// nodes and links, addresses. Nothing here reloads, stops or kills a node.
+/// A connection to corosync's cfg service, which reports this node's id and the addresses and status of nodes and their
+/// network links. It also lets you approve or refuse a shutdown of corosync. It cannot reload the configuration, or
+/// stop or kill a node.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Connecting asks the daemon's cmap service once whether the daemon is corosync 2.x, which
-/// <see cref="GetNodeStatus"/>, <see cref="TrackStart"/> and <see cref="TrackStop"/> could crash. If it is, or if cmap
-/// does not answer, this library refuses these calls.
+/// This class is intended for administration tools. To find out whether this node may act, use
+/// <see cref="QuorumMonitor"/>.
 /// </para>
-/// <para>Source: protocol-docs/cfg.md.</para>
+/// <para>
+/// <see cref="GetNodeStatus"/>, <see cref="TrackStart"/> and <see cref="TrackStop"/> could crash corosync 2.x. So while
+/// connecting, the library checks the version once through cmap, corosync's configuration service. If corosync is
+/// version 2.x, or if cmap cannot be reached, these methods throw an exception instead of sending their request.
+/// </para>
+/// <para>See protocol-docs/cfg.md in the repository.</para>
 /// </remarks>
 public sealed class CfgConnection : CorosyncConnection
 {
@@ -34,77 +38,95 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <summary>
-    /// Connects, and waits on this thread until the connection is made (corosync_cfg_initialize(3)).
+    /// Connects to corosync's cfg service, and blocks until the connection is made (corosync_cfg_initialize(3)).
     /// </summary>
-    /// <param name="options">How to connect; <see langword="null"/> for the defaults.</param>
-    /// <returns>The connection; dispose it.</returns>
+    /// <param name="options">The connection options, or <see langword="null"/> to use the defaults.</param>
+    /// <returns>The new connection. Dispose it when you no longer need it.</returns>
     /// <exception cref="QuorumConnectException">
-    /// No daemon, not allowed, no answer in time, or its shared memory is out of reach.
+    /// corosync is not running, refused this user or did not answer in time, or its shared memory cannot be accessed.
     /// </exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">One of the options has an invalid value.</exception>
     public static CfgConnection Connect(CfgConnectionOptions? options = null) =>
         CallMode.ResultOf(ConnectAsync(options, CallMode.Blocking));
 
     /// <inheritdoc cref="Connect"/>
-    /// <summary>Connects (corosync_cfg_initialize(3)).</summary>
-    /// <param name="options">How to connect; <see langword="null"/> for the defaults.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <exception cref="OperationCanceledException">The attempt was cancelled.</exception>
+    /// <summary>Connects asynchronously to corosync's cfg service (corosync_cfg_initialize(3)).</summary>
+    /// <param name="options">The connection options, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="cancellationToken">Cancels the attempt to connect.</param>
+    /// <exception cref="OperationCanceledException">The attempt to connect was cancelled.</exception>
     public static ValueTask<CfgConnection> ConnectAsync(
         CfgConnectionOptions? options = null, CancellationToken cancellationToken = default) =>
         ConnectAsync(options, CallMode.Awaiting(cancellationToken));
 
-    /// <summary>Asks for this node's id (corosync_cfg_local_get(3)).</summary>
-    /// <returns>The node.</returns>
+    /// <summary>Asks corosync for this node's id (corosync_cfg_local_get(3)).</summary>
+    /// <returns>The id of this node.</returns>
     /// <exception cref="QuorumException">
-    /// No answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>. The connection drops the late answer.
+    /// corosync did not answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>. If the answer arrives
+    /// later, it is discarded.
     /// </exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
-    /// <exception cref="QuorumRefusedException">The daemon answered with an error.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="QuorumConnectionClosedException">
+    /// The connection has ended, because corosync stopped or violated the protocol.
+    /// </exception>
+    /// <exception cref="QuorumRefusedException">corosync answered with an error.</exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public NodeId GetLocalNodeId() => Request<LocalGetRequest, LocalGetResponse>(default).NodeId;
 
     /// <inheritdoc cref="GetLocalNodeId"/>
-    /// <param name="cancellationToken">Gives up waiting; the connection drops the late answer.</param>
+    /// <param name="cancellationToken">Cancels the wait. If the answer arrives later, it is discarded.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<NodeId> GetLocalNodeIdAsync(CancellationToken cancellationToken = default) =>
         RequestAsync<LocalGetRequest, LocalGetResponse, NodeId>(
             default, static answer => answer.NodeId, cancellationToken);
 
-    /// <summary>Asks for a node's addresses, one for each link (corosync_cfg_get_node_addrs(3)).</summary>
-    /// <param name="node">The node. Defaults to 0, this node.</param>
-    /// <returns>
-    /// The addresses; <see langword="null"/> for an unknown node. corosync before 3.1.10 leaves out an address that
-    /// begins with two zero bytes, as ::1 does.
-    /// </returns>
+    /// <summary>
+    /// Asks corosync for a node's IP addresses, one for each network link, and returns the same result as libcfg
+    /// (corosync_cfg_get_node_addrs(3)). If the links mix IPv4 and IPv6, some of these addresses are wrong.
+    /// <see cref="ClusterNode.Addresses"/> does not have this fault.
+    /// </summary>
+    /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
+    /// <returns>The addresses, or <see langword="null"/> if corosync does not know the node.</returns>
+    /// <remarks>
+    /// <para>
+    /// corosync's answer has only one address family for all of a node's links. If one link uses IPv4 and another uses
+    /// IPv6, the address is wrong for each link whose family differs from that of the first link.
+    /// </para>
+    /// <para>Versions of corosync before 3.1.10 omit any address that begins with two zero bytes, such as ::1.</para>
+    /// </remarks>
     /// <inheritdoc cref="GetLocalNodeId" path="/exception"/>
     public IReadOnlyList<IPAddress>? GetNodeAddresses(NodeId node = default) =>
         Request<GetNodeAddressesRequest, GetNodeAddressesResponse>(new(node)).Addresses;
 
     /// <inheritdoc cref="GetNodeAddresses"/>
-    /// <param name="node">The node. Defaults to 0, this node.</param>
-    /// <param name="cancellationToken">Gives up waiting; the connection drops the late answer.</param>
+    /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
+    /// <param name="cancellationToken">Cancels the wait. If the answer arrives later, it is discarded.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<IReadOnlyList<IPAddress>?> GetNodeAddressesAsync(
         NodeId node = default, CancellationToken cancellationToken = default) =>
         RequestAsync<GetNodeAddressesRequest, GetNodeAddressesResponse, IReadOnlyList<IPAddress>?>(
             new(node), static answer => answer.Addresses, cancellationToken);
 
-    /// <summary>Asks for the state of a node and its links (corosync_cfg_node_status_get(3)).</summary>
-    /// <param name="node">The node. For this node, give its id: 0 is not accepted here.</param>
+    /// <summary>
+    /// Asks corosync for the status of a node and its network links (corosync_cfg_node_status_get(3)).
+    /// </summary>
+    /// <param name="node">
+    /// The id of the node. For this node, pass its actual id, because 0 does not stand for this node here.
+    /// </param>
     /// <returns>
-    /// The state; <see langword="null"/> for a node that knet does not know. With another transport an unknown node has
-    /// no links.
+    /// The status of the node. If the node is unknown, the result is <see langword="null"/> with corosync's knet
+    /// transport, and a status without links with any other transport.
     /// </returns>
     /// <exception cref="QuorumException">
-    /// No answer in time; or <see cref="CorosyncError.NotSupported"/>: the daemon is corosync 2.x, or may be, and was
-    /// not asked.
+    /// corosync did not answer in time. This exception is also thrown, with <see cref="CorosyncError.NotSupported"/>,
+    /// if the request was not sent because corosync is or might be version 2.x.
     /// </exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
+    /// <exception cref="QuorumConnectionClosedException">
+    /// The connection has ended, because corosync stopped or violated the protocol.
+    /// </exception>
     /// <exception cref="QuorumRefusedException">
-    /// The daemon answered with an error; <see cref="CorosyncError.NotSupported"/> before corosync 3.1.1.
+    /// corosync answered with an error. The error is <see cref="CorosyncError.NotSupported"/> if corosync is older than
+    /// 3.1.1.
     /// </exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public CfgNodeStatus? GetNodeStatus(NodeId node)
     {
         ThrowIfOld(NodeStatusRequest.Name);
@@ -112,8 +134,10 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <inheritdoc cref="GetNodeStatus"/>
-    /// <param name="node">The node. For this node, give its id: 0 is not accepted here.</param>
-    /// <param name="cancellationToken">Gives up waiting; the connection drops the late answer.</param>
+    /// <param name="node">
+    /// The id of the node. For this node, pass its actual id, because 0 does not stand for this node here.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait. If the answer arrives later, it is discarded.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<CfgNodeStatus?> GetNodeStatusAsync(NodeId node, CancellationToken cancellationToken = default)
     {
@@ -123,17 +147,20 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <summary>
-    /// From now on, corosync asks this connection before it stops (corosync_cfg_trackstart(3)). Each question arrives
-    /// as a <see cref="ShutdownRequested"/>. If this connection does not reply, corosync does not stop. SIGTERM and a
-    /// stop "regardless" do not wait for replies.
+    /// Makes corosync ask this connection for approval before it shuts down (corosync_cfg_trackstart(3)). Each shutdown
+    /// request arrives as a <see cref="ShutdownRequested"/> notification. If you do not reply with
+    /// <see cref="ReplyToShutdown"/>, corosync keeps running.
     /// </summary>
+    /// <remarks>corosync does not wait for approval if it receives SIGTERM or if the shutdown is forced.</remarks>
     /// <exception cref="QuorumException">
-    /// No answer in time; or <see cref="CorosyncError.NotSupported"/>: the daemon is corosync 2.x, or may be, and was
-    /// not asked.
+    /// corosync did not answer in time. This exception is also thrown, with <see cref="CorosyncError.NotSupported"/>,
+    /// if the request was not sent because corosync is or might be version 2.x.
     /// </exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
-    /// <exception cref="QuorumRefusedException">The daemon answered with an error.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="QuorumConnectionClosedException">
+    /// The connection has ended, because corosync stopped or violated the protocol.
+    /// </exception>
+    /// <exception cref="QuorumRefusedException">corosync answered with an error.</exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public void TrackStart()
     {
         ThrowIfOld(CfgTrackStartRequest.Name);
@@ -142,9 +169,9 @@ public sealed class CfgConnection : CorosyncConnection
 
     /// <inheritdoc cref="TrackStart"/>
     /// <param name="cancellationToken">
-    /// Gives up waiting. If the daemon starts tracking afterwards, the connection stops it again.
+    /// Cancels the wait. If corosync still carries out the request afterwards, the connection undoes it.
     /// </param>
-    /// <returns>Completes when the daemon has confirmed.</returns>
+    /// <returns>A task that completes when corosync has confirmed the request.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async ValueTask TrackStartAsync(CancellationToken cancellationToken = default)
     {
@@ -153,13 +180,18 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <summary>
-    /// From now on, corosync no longer asks this connection before it stops (corosync_cfg_trackstop(3)). If a question
-    /// is still open, it counts as answered with yes, even if you have replied no. The same happens when the connection
-    /// ends. A question is open until all clients have replied, or until corosync stops waiting for them.
+    /// Stops corosync from asking this connection for approval before it shuts down (corosync_cfg_trackstop(3)). If a
+    /// shutdown request is pending, this call counts as your approval, even if you have already refused the shutdown.
     /// </summary>
     /// <remarks>
-    /// corosync 3.1.2 (Debian bullseye) never answers this request, so the call fails after
+    /// <para>
+    /// Closing the connection also counts as approval. A shutdown request is pending until all clients have replied, or
+    /// until corosync stops waiting for them.
+    /// </para>
+    /// <para>
+    /// corosync 3.1.2 (Debian bullseye) never answers this call, so it fails after
     /// <see cref="CorosyncConnectionOptions.RequestTimeout"/>. With that version, dispose the connection instead.
+    /// </para>
     /// </remarks>
     /// <inheritdoc cref="TrackStart" path="/exception"/>
     public void TrackStop()
@@ -169,8 +201,8 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <inheritdoc cref="TrackStop"/>
-    /// <param name="cancellationToken">Gives up waiting. Tracking stops anyway.</param>
-    /// <returns>Completes when the daemon has confirmed.</returns>
+    /// <param name="cancellationToken">Cancels the wait. The request is still carried out.</param>
+    /// <returns>A task that completes when corosync has confirmed the request.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async ValueTask TrackStopAsync(CancellationToken cancellationToken = default)
     {
@@ -179,42 +211,60 @@ public sealed class CfgConnection : CorosyncConnection
     }
 
     /// <summary>
-    /// Replies to the last <see cref="ShutdownRequested"/>, once (corosync_cfg_replyto_shutdown(3)).
+    /// Approves or refuses the most recent request to shut down corosync (corosync_cfg_replyto_shutdown(3)). Call it
+    /// once for each <see cref="ShutdownRequested"/> notification.
     /// </summary>
-    /// <param name="allow">Whether corosync may stop. It stops only if all clients agree.</param>
+    /// <param name="allow">
+    /// <see langword="true"/> to approve the shutdown, or <see langword="false"/> to refuse it. corosync shuts down
+    /// only if all clients that it asked approve.
+    /// </param>
     /// <remarks>
-    /// Until all clients have replied, <see cref="TrackStop"/> or the end of this connection withdraws your no. Do not
-    /// reply after <see cref="TrackStop"/>, which has already counted as your yes. If you reply yes after it, this
-    /// method sends nothing and returns normally. A no is still sent, but can come too late.
+    /// <para>
+    /// If you call <see cref="TrackStop"/> or close the connection before all clients have replied, your refusal is
+    /// withdrawn, and corosync can shut down.
+    /// </para>
+    /// <para>
+    /// Do not reply after <see cref="TrackStop"/>, because that call has already counted as your approval. If you
+    /// approve after it, this method sends nothing and returns normally. If you refuse after it, the refusal is sent,
+    /// but it may arrive too late.
+    /// </para>
     /// </remarks>
     /// <exception cref="InvalidOperationException">
-    /// There is no question to reply to, because none has arrived since the last reply. This reply was not sent: the
-    /// daemon would count it as another client's reply.
+    /// No shutdown request has arrived since your last reply. The reply was not sent, because corosync would count it
+    /// as the reply of another client.
     /// </exception>
     /// <exception cref="QuorumRefusedException">
-    /// <see cref="CorosyncError.Access"/>: the question has already been decided. libcfg does not report this.
+    /// The shutdown request has already been decided (<see cref="CorosyncError.Access"/>). libcfg does not report this
+    /// error.
     /// </exception>
     /// <exception cref="QuorumException">
-    /// No answer in time. The reply is still sent, unless a newer question arrives first.
+    /// corosync did not answer in time. The reply is still sent, unless a newer shutdown request arrives first.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
-    /// The daemon went away, as it does right after the last yes, or broke the protocol.
+    /// The connection has ended, because corosync stopped or violated the protocol. This can be a normal result,
+    /// because corosync stops immediately after the last client approves.
     /// </exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public void ReplyToShutdown(bool allow) => CallMode.End(_questions.ReplyAsync(allow, CallMode.Blocking));
 
     /// <inheritdoc cref="ReplyToShutdown"/>
-    /// <param name="allow">Whether corosync may stop. It stops only if all clients agree.</param>
-    /// <param name="cancellationToken">
-    /// Gives up waiting. The reply is still sent, unless a newer question arrives first. If the token is already
-    /// cancelled, a yes is not sent, and you can reply again.
+    /// <param name="allow">
+    /// <see langword="true"/> to approve the shutdown, or <see langword="false"/> to refuse it. corosync shuts down
+    /// only if all clients that it asked approve.
     /// </param>
-    /// <returns>Completes when the daemon took the reply.</returns>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. The reply is still sent, unless a newer shutdown request arrives first. However, if the token
+    /// is already cancelled when you call this method, an approval is not sent, and you can reply again.
+    /// </param>
+    /// <returns>A task that completes when corosync has accepted the reply.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask ReplyToShutdownAsync(bool allow, CancellationToken cancellationToken = default) =>
         _questions.ReplyAsync(allow, CallMode.Awaiting(cancellationToken));
 
-    /// <summary>All questions, in the order in which they come.</summary>
+    /// <summary>
+    /// Reads the requests to shut down corosync, in the order in which they arrive. To receive any, call
+    /// <see cref="TrackStart"/> before or during the enumeration.
+    /// </summary>
     /// <inheritdoc cref="VoteQuorumConnection.ReadNotificationsAsync" path="/*[not(self::summary)]"/>
     public IAsyncEnumerable<ShutdownRequested> ReadNotificationsAsync(CancellationToken cancellationToken = default) =>
         ReadEventsAsync<ShutdownRequested>(
@@ -261,14 +311,14 @@ public sealed class CfgConnection : CorosyncConnection
 }
 
 /// <summary>
-/// How a <see cref="CfgConnection"/> reaches the daemon and what it calls. Immutable; checked when a connection is
-/// made.
+/// The options of a <see cref="CfgConnection"/>, which specify how it connects to corosync and which callbacks it
+/// calls. The options are immutable, and are validated when you connect.
 /// </summary>
 public sealed record CfgConnectionOptions : CorosyncConnectionOptions
 {
     /// <summary>
-    /// What <see cref="CorosyncConnection.Dispatch"/> calls. Defaults to <see langword="null"/>. Not needed to read
-    /// notifications otherwise.
+    /// The callbacks that <see cref="CorosyncConnection.Dispatch"/> calls for shutdown requests.
+    /// <see cref="CfgConnection.ReadNotificationsAsync"/> does not need them. Defaults to <see langword="null"/>.
     /// </summary>
     public CfgCallbacks? Callbacks { get; init; }
 }

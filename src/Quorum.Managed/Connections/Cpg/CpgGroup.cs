@@ -2,9 +2,10 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-/// <summary>A group of the cluster.</summary>
+/// <summary>A process group in the cluster, with its name and its members.</summary>
 /// <param name="Name">
-/// The group's name. Bytes that are not UTF-8 appear as U+FFFD. Pacemaker's names end with a NUL: <c>"crmd\0"</c>.
+/// The name of the group. Bytes that are not valid UTF-8 appear as U+FFFD. The names of Pacemaker's groups end with a
+/// NUL character, as in <c>"crmd\0"</c>.
 /// </param>
-/// <param name="Members">Its members, of all nodes of the ring.</param>
+/// <param name="Members">The processes in the group, on all nodes of the cluster's current membership.</param>
 public sealed record CpgGroup(string Name, IReadOnlyList<CpgMember> Members);

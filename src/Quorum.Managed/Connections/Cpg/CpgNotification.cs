@@ -4,10 +4,11 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// What comes to a member of a group, in an order that is the same for all members: <see cref="CpgMessage"/>,
-/// <see cref="CpgGroupChanged"/> or <see cref="CpgRingChanged"/>.
+/// The base type of the notifications that a <see cref="CpgConnection"/> receives. A notification is a
+/// <see cref="CpgMessage"/>, a <see cref="CpgGroupChanged"/> or a <see cref="CpgRingChanged"/>. All members of a group
+/// receive them in the same order.
 /// </summary>
-/// <remarks>Immutable; safe to keep and to share between threads.</remarks>
+/// <remarks>Notifications are immutable, so you can keep them and share them between threads.</remarks>
 [JsonDerivedType(typeof(CpgMessage))]
 [JsonDerivedType(typeof(CpgGroupChanged))]
 [JsonDerivedType(typeof(CpgRingChanged))]
@@ -18,28 +19,42 @@ public abstract record CpgNotification
     }
 }
 
-/// <summary>A message to the group. The sender gets its own messages too.</summary>
-/// <param name="Sender">Who sent it. Compare it with <see cref="CpgConnection.Self"/>.</param>
-/// <param name="Data">The message; it may be empty.</param>
-/// <remarks>Source: cpg_initialize(3), the deliver callback.</remarks>
+/// <summary>A message that was sent to the group. The sender also receives its own messages.</summary>
+/// <param name="Sender">
+/// The process that sent the message. To recognise your own messages, compare it with <see cref="CpgConnection.Self"/>.
+/// </param>
+/// <param name="Data">The content of the message, which may be empty.</param>
+/// <remarks>This corresponds to the deliver callback in cpg_initialize(3).</remarks>
 public sealed record CpgMessage(CpgMember Sender, ReadOnlyMemory<byte> Data) : CpgNotification;
 
-/// <summary>Processes joined or left the group.</summary>
-/// <param name="Members">The members from now on, ordered by node and process.</param>
-/// <param name="Joined">Who joined, and why. The first notification of a member has that member here.</param>
+/// <summary>A notification that processes have joined or left the group.</summary>
+/// <param name="Members">The members of the group after the change, sorted by node id and process id.</param>
+/// <param name="Joined">
+/// The processes that joined, each with the reason. In the first notification after you join, this list includes your
+/// own process.
+/// </param>
 /// <param name="Left">
-/// Who left, and why. With <see cref="CpgReason.NodeDown"/> and <see cref="CpgReason.ProcessDown"/> the process may be
-/// alive.
+/// The processes that left, each with the reason. If the reason is <see cref="CpgReason.NodeDown"/> or
+/// <see cref="CpgReason.ProcessDown"/>, the process may still be running.
 /// </param>
 /// <remarks>
-/// When partitions merge, each side is told that the other side's members joined; the messages of the other side do not
-/// come. Source: cpg_initialize(3), the configuration change callback.
+/// <para>
+/// When a network partition heals, each side is notified that the members of the other side have joined. The messages
+/// that the other side sent during the partition are not delivered.
+/// </para>
+/// <para>This corresponds to the configuration change callback in cpg_initialize(3).</para>
 /// </remarks>
 public sealed record CpgGroupChanged(
     IReadOnlyList<CpgMember> Members, IReadOnlyList<CpgMember> Joined, IReadOnlyList<CpgMember> Left) : CpgNotification;
 
-/// <summary>Nodes joined or left the ring. The group's changes that this caused came before.</summary>
-/// <param name="RingId">The ring. Its sequence number only grows.</param>
-/// <param name="Members">The nodes in the ring.</param>
-/// <remarks>Source: cpg_model_initialize(3), the totem callback.</remarks>
+/// <summary>
+/// A notification that nodes have joined or left the cluster's membership. If processes joined or left the group as a
+/// result, those <see cref="CpgGroupChanged"/> notifications arrive before this one.
+/// </summary>
+/// <param name="RingId">The id of the new membership. Its sequence number increases with each new membership.</param>
+/// <param name="Members">The nodes in the new membership.</param>
+/// <remarks>
+/// You also receive this notification, with the current membership, when you join a group. It corresponds to the totem
+/// callback in cpg_model_initialize(3).
+/// </remarks>
 public sealed record CpgRingChanged(RingId RingId, NodeList Members) : CpgNotification;

@@ -5,18 +5,21 @@ using Quorum.Managed.Protocol.VoteQuorum;
 namespace Quorum.Managed;
 
 /// <summary>
-/// For tools that show votes. Other programs use <see cref="QuorumMonitor"/>. A connection to corosync's votequorum
-/// service, to read it: votequorum_initialize(3), votequorum_getinfo(3) and votequorum_trackstart(3), in managed code.
-/// Nothing here changes votes or plays a quorum device.
+/// A read-only connection to corosync's votequorum service, which reports the votes of the nodes and the number of
+/// votes needed for quorum. It cannot change votes or act as a quorum device.
 /// </summary>
 /// <remarks>
 /// <para>
-/// This service shows how many votes there are. To find out whether this node may act, use <see cref="QuorumMonitor"/>.
-/// During a change of membership, votequorum still answers with the values from before the change, including "quorate".
-/// The quorum service does not answer until the change is complete.
+/// This class is intended for tools that show votes. To find out whether this node may act, use
+/// <see cref="QuorumMonitor"/>. While the membership is changing, votequorum still answers with the values from before
+/// the change, so it can wrongly report that the node is quorate. The quorum service, by contrast, does not answer
+/// until the change is complete.
 /// </para>
-/// <para>Notifications need corosync 2.4.0 or newer, because older versions use a different layout.</para>
-/// <para>Source: protocol-docs/votequorum.md.</para>
+/// <para>Notifications require corosync 2.4.0 or newer, because older versions use a different message format.</para>
+/// <para>
+/// This is the managed equivalent of votequorum_initialize(3), votequorum_getinfo(3) and votequorum_trackstart(3). See
+/// protocol-docs/votequorum.md in the repository.
+/// </para>
 /// </remarks>
 public sealed class VoteQuorumConnection : CorosyncConnection
 {
@@ -31,102 +34,134 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     }
 
     /// <summary>
-    /// Connects, and waits on this thread until the connection is made (votequorum_initialize(3)).
+    /// Connects to corosync's votequorum service, and blocks until the connection is made (votequorum_initialize(3)).
     /// </summary>
-    /// <param name="options">How to connect; <see langword="null"/> for the defaults.</param>
-    /// <returns>The connection; dispose it.</returns>
+    /// <param name="options">The connection options, or <see langword="null"/> to use the defaults.</param>
+    /// <returns>The new connection. Dispose it when you no longer need it.</returns>
     /// <exception cref="QuorumConnectException">
-    /// No daemon, not allowed, no answer in time, its shared memory is out of reach, or corosync runs without
-    /// <c>provider: corosync_votequorum</c>. It then does not have this service, and connecting is refused as if
-    /// corosync did not run.
+    /// corosync is not running, refused this user or did not answer in time, or its shared memory cannot be accessed.
+    /// If corosync.conf lacks <c>provider: corosync_votequorum</c>, the service does not exist, and connecting fails as
+    /// if corosync were not running.
     /// </exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">One of the options has an invalid value.</exception>
     public static VoteQuorumConnection Connect(VoteQuorumConnectionOptions? options = null) =>
         CallMode.ResultOf(ConnectAsync(options, CallMode.Blocking));
 
     /// <inheritdoc cref="Connect"/>
-    /// <summary>Connects (votequorum_initialize(3)).</summary>
-    /// <param name="options">How to connect; <see langword="null"/> for the defaults.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <exception cref="OperationCanceledException">The attempt was cancelled.</exception>
+    /// <summary>Connects asynchronously to corosync's votequorum service (votequorum_initialize(3)).</summary>
+    /// <param name="options">The connection options, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="cancellationToken">Cancels the attempt to connect.</param>
+    /// <exception cref="OperationCanceledException">The attempt to connect was cancelled.</exception>
     public static ValueTask<VoteQuorumConnection> ConnectAsync(
         VoteQuorumConnectionOptions? options = null, CancellationToken cancellationToken = default) =>
         ConnectAsync(options, CallMode.Awaiting(cancellationToken));
 
-    /// <summary>Asks about a node and the votes of the partition (votequorum_getinfo(3)).</summary>
-    /// <param name="node">The node. Defaults to 0, this node.</param>
+    /// <summary>
+    /// Asks corosync for a node's state and votes, and for the vote totals of the current membership
+    /// (votequorum_getinfo(3)).
+    /// </summary>
+    /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
     /// <returns>
-    /// The answer; <see langword="null"/> when the daemon has not seen the node since it started (libvotequorum:
-    /// CS_ERR_NOT_EXIST).
+    /// The information, or <see langword="null"/> if the node has not been seen since corosync started. A
+    /// <see langword="null"/> result corresponds to libvotequorum's CS_ERR_NOT_EXIST.
     /// </returns>
-    /// <remarks>Allocates memory only for the name of a quorum device.</remarks>
+    /// <remarks>This method allocates memory only for the name of a quorum device.</remarks>
     /// <inheritdoc cref="CfgConnection.GetLocalNodeId" path="/exception"/>
     public VoteQuorumInfo? GetInfo(NodeId node = default) =>
         Info(Request<GetInfoRequest, GetInfoResponse>(new(node)));
 
     /// <inheritdoc cref="GetInfo"/>
-    /// <param name="node">The node. Defaults to 0, this node.</param>
-    /// <param name="cancellationToken">Gives up waiting; the connection drops the late answer.</param>
+    /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
+    /// <param name="cancellationToken">Cancels the wait. If the answer arrives later, it is discarded.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<VoteQuorumInfo?> GetInfoAsync(
         NodeId node = default, CancellationToken cancellationToken = default) =>
         RequestAsync<GetInfoRequest, GetInfoResponse, VoteQuorumInfo?>(new(node), Info, cancellationToken);
 
-    /// <summary>Asks for notifications (votequorum_trackstart(3)).</summary>
-    /// <param name="flags">Which notifications. Unknown bits are passed on, as libvotequorum does.</param>
-    /// <param name="context">A number of your choice, which comes with each notification. Defaults to 0.</param>
+    /// <summary>
+    /// Starts tracking, which means that corosync sends this connection notifications about quorum, membership and
+    /// expected votes (votequorum_trackstart(3)). Receive them with <see cref="ReadNotificationsAsync"/> or
+    /// <see cref="CorosyncConnection.Dispatch"/>.
+    /// </summary>
+    /// <param name="flags">
+    /// Whether to receive the current state, later changes, or both. Unknown bits are passed to corosync unchanged, as
+    /// libvotequorum does.
+    /// </param>
+    /// <param name="context">
+    /// A number of your choice, which corosync includes in each notification. Defaults to 0.
+    /// </param>
     /// <exception cref="QuorumRefusedException">
-    /// Tracking was on already (<see cref="CorosyncError.Exist"/>). With <see cref="TrackFlags.Current"/> or
-    /// <see cref="TrackFlags.Changes"/> the daemon still sends the current state again, with the new context. Later
-    /// changes keep the first context.
+    /// The connection is already tracking (<see cref="CorosyncError.Exist"/>). If you passed
+    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, corosync still sends the current state
+    /// again, with the new <paramref name="context"/>. Notifications of later changes keep the original context.
     /// </exception>
-    /// <exception cref="QuorumException">No answer in time.</exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="QuorumException">
+    /// corosync did not answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>.
+    /// </exception>
+    /// <exception cref="QuorumConnectionClosedException">
+    /// The connection has ended, because corosync stopped or violated the protocol.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public void TrackStart(TrackFlags flags, ulong context = 0) =>
         CallMode.End(StartTrackingAsync(flags, context, CallMode.Blocking));
 
     /// <inheritdoc cref="TrackStart"/>
-    /// <param name="flags">Which notifications. Unknown bits are passed on, as libvotequorum does.</param>
-    /// <param name="context">A number of your choice, which comes with each notification. Defaults to 0.</param>
-    /// <param name="cancellationToken">
-    /// Gives up waiting. If the daemon starts tracking afterwards, the connection stops it again.
+    /// <param name="flags">
+    /// Whether to receive the current state, later changes, or both. Unknown bits are passed to corosync unchanged, as
+    /// libvotequorum does.
     /// </param>
-    /// <returns>Completes when the daemon has confirmed.</returns>
+    /// <param name="context">
+    /// A number of your choice, which corosync includes in each notification. Defaults to 0.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. If corosync still starts tracking afterwards, the connection stops the tracking again.
+    /// </param>
+    /// <returns>A task that completes when corosync has confirmed the request.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask TrackStartAsync(
         TrackFlags flags, ulong context = 0, CancellationToken cancellationToken = default) =>
         StartTrackingAsync(flags, context, CallMode.Awaiting(cancellationToken));
 
     /// <summary>
-    /// Ends notifications (votequorum_trackstop(3)). Notifications that are already on their way still arrive.
+    /// Stops the notifications that <see cref="TrackStart"/> requested (votequorum_trackstop(3)). Notifications that
+    /// corosync has already sent still arrive.
     /// </summary>
     /// <exception cref="QuorumRefusedException">
-    /// Tracking was not on (<see cref="CorosyncError.NotExist"/>), unlike in the quorum service.
+    /// The connection was not tracking changes (<see cref="CorosyncError.NotExist"/>). In contrast,
+    /// <see cref="QuorumConnection.TrackStop"/> succeeds in this case.
     /// </exception>
-    /// <exception cref="QuorumException">No answer in time.</exception>
-    /// <exception cref="QuorumConnectionClosedException">The daemon went away or broke the protocol.</exception>
-    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="QuorumException">
+    /// corosync did not answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>.
+    /// </exception>
+    /// <exception cref="QuorumConnectionClosedException">
+    /// The connection has ended, because corosync stopped or violated the protocol.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The connection has been disposed.</exception>
     public void TrackStop() => CallMode.End(_tracking.StopAsync(CallMode.Blocking));
 
     /// <inheritdoc cref="TrackStop"/>
-    /// <param name="cancellationToken">Gives up waiting. Tracking stops anyway.</param>
-    /// <returns>Completes when the daemon has confirmed.</returns>
+    /// <param name="cancellationToken">Cancels the wait. The notifications are still stopped.</param>
+    /// <returns>A task that completes when corosync has confirmed the request.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask TrackStopAsync(CancellationToken cancellationToken = default) =>
         _tracking.StopAsync(CallMode.Awaiting(cancellationToken));
 
-    /// <summary>All notifications, in the order in which they arrive.</summary>
-    /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <returns>
-    /// An endless sequence; it ends with an exception. Start tracking before or while it is read. Read promptly: unread
-    /// events stay in the connection's ring, and in the daemon's memory when the ring is full.
-    /// </returns>
+    /// <summary>
+    /// Reads the notifications about quorum, membership and expected votes, in the order in which they arrive. To
+    /// receive any, call <see cref="TrackStart"/> before or during the enumeration.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <returns>A sequence of notifications that ends only by throwing an exception.</returns>
+    /// <remarks>
+    /// Read the notifications promptly. Unread notifications stay in the connection's ring buffer, and take up
+    /// corosync's own memory once that buffer is full.
+    /// </remarks>
     /// <exception cref="QuorumConnectionClosedException">
-    /// The daemon went away or broke the protocol. Notifications that came before were given out.
+    /// The connection has ended, because corosync stopped or violated the protocol. The notifications that arrived
+    /// earlier are returned before this exception is thrown.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
-    /// The connection was disposed, before or during the enumeration.
+    /// The connection was disposed before or during the enumeration.
     /// </exception>
     /// <exception cref="OperationCanceledException">The enumeration was cancelled.</exception>
     public IAsyncEnumerable<VoteQuorumNotification> ReadNotificationsAsync(
@@ -204,11 +239,15 @@ public sealed class VoteQuorumConnection : CorosyncConnection
 }
 
 /// <summary>
-/// How a <see cref="VoteQuorumConnection"/> reaches the daemon and what it calls. Immutable; checked when a connection
-/// is made.
+/// The options of a <see cref="VoteQuorumConnection"/>, which specify how it connects to corosync and which callbacks
+/// it calls. The options are immutable, and are validated when you connect.
 /// </summary>
 public sealed record VoteQuorumConnectionOptions : CorosyncConnectionOptions
 {
-    /// <inheritdoc cref="CfgConnectionOptions.Callbacks"/>
+    /// <summary>
+    /// The callbacks that <see cref="CorosyncConnection.Dispatch"/> calls for changes of quorum, membership and
+    /// expected votes. <see cref="VoteQuorumConnection.ReadNotificationsAsync"/> does not need them. Defaults to
+    /// <see langword="null"/>.
+    /// </summary>
     public VoteQuorumCallbacks? Callbacks { get; init; }
 }

@@ -4,10 +4,11 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// What the daemon reports to a votequorum connection that tracks: <see cref="VoteQuorumChanged"/>,
-/// <see cref="VoteQuorumExpectedVotesChanged"/> or <see cref="VoteQuorumNodeListChanged"/>.
+/// The base type of the notifications that a <see cref="VoteQuorumConnection"/> receives after you call
+/// <see cref="VoteQuorumConnection.TrackStart"/>. A notification is a <see cref="VoteQuorumChanged"/>, a
+/// <see cref="VoteQuorumExpectedVotesChanged"/> or a <see cref="VoteQuorumNodeListChanged"/>.
 /// </summary>
-/// <remarks>Immutable; safe to keep and to share between threads.</remarks>
+/// <remarks>Notifications are immutable, so you can keep them and share them between threads.</remarks>
 [JsonDerivedType(typeof(VoteQuorumChanged))]
 [JsonDerivedType(typeof(VoteQuorumExpectedVotesChanged))]
 [JsonDerivedType(typeof(VoteQuorumNodeListChanged))]
@@ -15,25 +16,34 @@ public abstract record VoteQuorumNotification
 {
     private protected VoteQuorumNotification(ulong context) => Context = context;
 
-    /// <summary>The number that was given to <see cref="VoteQuorumConnection.TrackStart"/>.</summary>
+    /// <summary>The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.</summary>
     public ulong Context { get; }
 }
 
 /// <summary>
-/// The state of quorum and of all nodes, at the start of tracking, at each change of membership, and whenever quorum
-/// changes.
+/// A notification of the quorum state and of the state of each node. corosync sends it when this node gains or loses
+/// quorum, and when the cluster's membership changes.
 /// </summary>
 /// <remarks>
-/// It has no ring id. The <see cref="VoteQuorumNodeListChanged"/> before it has the ring id. Source:
+/// <para>
+/// corosync also sends the current state when you call <see cref="VoteQuorumConnection.TrackStart"/> with
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
+/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// </para>
+/// <para>
+/// This notification has no ring id. Take the ring id from the preceding <see cref="VoteQuorumNodeListChanged"/>. See
 /// votequorum_trackstart(3).
+/// </para>
 /// </remarks>
 public sealed record VoteQuorumChanged : VoteQuorumNotification
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="context">The number of the trackstart.</param>
-    /// <param name="quorate">Whether this node is in a quorate partition.</param>
-    /// <param name="nodes">All nodes that are known, and the quorum device.</param>
-    /// <exception cref="ArgumentNullException"><paramref name="nodes"/> is null.</exception>
+    /// <summary>Creates a notification of the quorum state.</summary>
+    /// <param name="context">
+    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// </param>
+    /// <param name="quorate">Whether this node is quorate.</param>
+    /// <param name="nodes">All nodes that corosync knows, and the quorum device if there is one.</param>
+    /// <exception cref="ArgumentNullException"><paramref name="nodes"/> is <see langword="null"/>.</exception>
     public VoteQuorumChanged(ulong context, bool quorate, IReadOnlyList<VoteQuorumNode> nodes)
         : base(context)
     {
@@ -42,18 +52,21 @@ public sealed record VoteQuorumChanged : VoteQuorumNotification
         Nodes = nodes;
     }
 
-    /// <summary>Whether this node is in a quorate partition.</summary>
+    /// <summary>Whether this node is quorate.</summary>
     public bool Quorate { get; }
 
     /// <summary>
-    /// All known nodes, including dead ones, in no particular order. The quorum device comes last, if one is registered
-    /// on this node.
+    /// All nodes that corosync knows, including dead ones, in no particular order. If a quorum device is registered on
+    /// this node, it is the last entry.
     /// </summary>
     public IReadOnlyList<VoteQuorumNode> Nodes { get; }
 
-    /// <summary>Whether another notification says the same.</summary>
-    /// <param name="other">The other; may be null.</param>
-    /// <returns><see langword="true"/> when it does.</returns>
+    /// <summary>
+    /// Determines whether another notification has the same context, the same quorum state, and the same nodes in the
+    /// same order.
+    /// </summary>
+    /// <param name="other">The notification to compare with, or <see langword="null"/>.</param>
+    /// <returns><see langword="true"/> if the notifications are equal, otherwise <see langword="false"/>.</returns>
     public bool Equals(VoteQuorumChanged? other) =>
         other is not null && Context == other.Context && Quorate == other.Quorate && Nodes.SequenceEqual(other.Nodes);
 
@@ -61,31 +74,45 @@ public sealed record VoteQuorumChanged : VoteQuorumNotification
     public override int GetHashCode() => HashCode.Combine(Context, Quorate, Nodes.Count);
 }
 
-/// <summary>The expected votes were set, perhaps to the same number.</summary>
-/// <remarks>Source: votequorum_trackstart(3).</remarks>
+/// <summary>
+/// A notification that the cluster's number of expected votes was set. The number may be the same as before.
+/// </summary>
+/// <remarks>See votequorum_trackstart(3).</remarks>
 public sealed record VoteQuorumExpectedVotesChanged : VoteQuorumNotification
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="context">The number of the trackstart.</param>
-    /// <param name="expectedVotes">The expected votes.</param>
+    /// <summary>Creates a notification that the number of expected votes was set.</summary>
+    /// <param name="context">
+    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// </param>
+    /// <param name="expectedVotes">The new number of expected votes.</param>
     public VoteQuorumExpectedVotesChanged(ulong context, uint expectedVotes)
         : base(context) =>
         ExpectedVotes = expectedVotes;
 
-    /// <summary>The expected votes.</summary>
+    /// <summary>The new number of expected votes, from which corosync calculates the votes needed for quorum.</summary>
     public uint ExpectedVotes { get; }
 }
 
-/// <summary>The membership, at the start of tracking and whenever it changes.</summary>
+/// <summary>A notification of the cluster's membership. corosync sends it whenever the membership changes.</summary>
 /// <remarks>
-/// It comes before the <see cref="VoteQuorumChanged"/> of the same ring. Source: votequorum_trackstart(3).
+/// <para>
+/// corosync also sends the current membership when you call <see cref="VoteQuorumConnection.TrackStart"/> with
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
+/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// </para>
+/// <para>
+/// This notification arrives before the <see cref="VoteQuorumChanged"/> for the same membership. See
+/// votequorum_trackstart(3).
+/// </para>
 /// </remarks>
 public sealed record VoteQuorumNodeListChanged : VoteQuorumNotification
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="context">The number of the trackstart.</param>
-    /// <param name="ringId">The membership.</param>
-    /// <param name="members">The nodes in it.</param>
+    /// <summary>Creates a notification of the cluster's membership.</summary>
+    /// <param name="context">
+    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// </param>
+    /// <param name="ringId">The id of the membership.</param>
+    /// <param name="members">The nodes in the membership.</param>
     public VoteQuorumNodeListChanged(ulong context, RingId ringId, NodeList members)
         : base(context)
     {
@@ -93,9 +120,9 @@ public sealed record VoteQuorumNodeListChanged : VoteQuorumNotification
         Members = members;
     }
 
-    /// <summary>The membership.</summary>
+    /// <summary>The id of the membership.</summary>
     public RingId RingId { get; }
 
-    /// <summary>The nodes in it.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public NodeList Members { get; }
 }
