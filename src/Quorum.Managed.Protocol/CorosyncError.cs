@@ -1,27 +1,31 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>corosync's error numbers (<c>cs_error_t</c> of corosync/corotypes.h), with the wire's values.</summary>
+/// <summary>
+/// corosync's error codes. The numeric values are those of <c>cs_error_t</c> in corosync/corotypes.h.
+/// </summary>
 public enum CorosyncError
 {
-    /// <summary>Not set: no value of the wire.</summary>
+    /// <summary>
+    /// No error code is set. corosync does not use this value, and reports success as <see cref="Ok"/>.
+    /// </summary>
     None = 0,
 
-    /// <summary>Success; never raised (CS_OK).</summary>
+    /// <summary>The operation succeeded (CS_OK). The library never throws an exception for this code.</summary>
     Ok = 1,
 
-    /// <summary>The connection failed, or the daemon went away (CS_ERR_LIBRARY).</summary>
+    /// <summary>The connection failed, or corosync has exited (CS_ERR_LIBRARY).</summary>
     Library = 2,
 
-    /// <summary>Version mismatch (CS_ERR_VERSION).</summary>
+    /// <summary>The versions are not compatible (CS_ERR_VERSION).</summary>
     Version = 3,
 
     /// <summary>Initialisation failed (CS_ERR_INIT).</summary>
     Init = 4,
 
-    /// <summary>A time limit passed (CS_ERR_TIMEOUT).</summary>
+    /// <summary>The operation timed out (CS_ERR_TIMEOUT).</summary>
     Timeout = 5,
 
-    /// <summary>Resource temporarily unavailable: try again (CS_ERR_TRY_AGAIN).</summary>
+    /// <summary>A resource is temporarily unavailable, so try again later (CS_ERR_TRY_AGAIN).</summary>
     TryAgain = 6,
 
     /// <summary>Invalid argument (CS_ERR_INVALID_PARAM).</summary>
@@ -30,28 +34,37 @@ public enum CorosyncError
     /// <summary>Not enough memory (CS_ERR_NO_MEMORY).</summary>
     NoMemory = 8,
 
-    /// <summary>The connection was finalized (CS_ERR_BAD_HANDLE).</summary>
+    /// <summary>
+    /// A handle is not valid, for example because the connection was already closed or corosync does not know the cmap
+    /// iterator (CS_ERR_BAD_HANDLE).
+    /// </summary>
     BadHandle = 9,
 
-    /// <summary>Busy (CS_ERR_BUSY).</summary>
+    /// <summary>The resource is busy (CS_ERR_BUSY).</summary>
     Busy = 10,
 
     /// <summary>Permission denied (CS_ERR_ACCESS).</summary>
     Access = 11,
 
-    /// <summary>Something named does not exist (CS_ERR_NOT_EXIST).</summary>
+    /// <summary>The requested item, such as a key or a node, does not exist (CS_ERR_NOT_EXIST).</summary>
     NotExist = 12,
 
     /// <summary>A name or value is too long (CS_ERR_NAME_TOO_LONG).</summary>
     NameTooLong = 13,
 
-    /// <summary>It already exists, for example after a second trackstart (CS_ERR_EXIST).</summary>
+    /// <summary>
+    /// The item already exists (CS_ERR_EXIST). For example, corosync returns this code if a client subscribes to quorum
+    /// events twice.
+    /// </summary>
     Exist = 14,
 
-    /// <summary>No space left, as in /dev/shm (CS_ERR_NO_SPACE).</summary>
+    /// <summary>There is no space left, for example in /dev/shm (CS_ERR_NO_SPACE).</summary>
     NoSpace = 15,
 
-    /// <summary>Interrupted by a signal (CS_ERR_INTERRUPT).</summary>
+    /// <summary>
+    /// The operation was interrupted (CS_ERR_INTERRUPT). The cause is a signal, or a change of a group's members while
+    /// a long message was being sent to it.
+    /// </summary>
     Interrupt = 16,
 
     /// <summary>Name not found (CS_ERR_NAME_NOT_FOUND).</summary>
@@ -84,7 +97,7 @@ public enum CorosyncError
     /// <summary>A message is too big (CS_ERR_TOO_BIG).</summary>
     TooBig = 26,
 
-    /// <summary>No sections (CS_ERR_NO_SECTIONS).</summary>
+    /// <summary>An iterator over keys or groups has no more entries (CS_ERR_NO_SECTIONS).</summary>
     NoSections = 27,
 
     /// <summary>Context not found (CS_ERR_CONTEXT_NOT_FOUND).</summary>
@@ -93,6 +106,9 @@ public enum CorosyncError
     /// <summary>Too many groups (CS_ERR_TOO_MANY_GROUPS).</summary>
     TooManyGroups = 30,
 
-    /// <summary>Security error: the peer is not the expected one (CS_ERR_SECURITY).</summary>
+    /// <summary>
+    /// A security check failed, for example because the process at the other end of the connection is not trusted
+    /// (CS_ERR_SECURITY).
+    /// </summary>
     Security = 100,
 }

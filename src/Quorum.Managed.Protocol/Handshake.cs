@@ -1,20 +1,27 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The handshake's request. After it, a client sends only doorbells on the setup socket.</summary>
+/// <summary>The first message that a client sends to open a connection to a libqb server, such as corosync.</summary>
 /// <param name="MaxMessageSize">
-/// The largest message wanted, in bytes, at least <see cref="WireLimits.MinMaxMessageSize"/>; the daemon may grant
-/// more. It sets the size of the rings.
+/// The size in bytes of the largest message that the connection should carry. It determines the size of the ring
+/// buffers. Ask for at least <see cref="WireLimits.MinMaxMessageSize"/>. The server may grant more than you ask for.
 /// </param>
-/// <remarks>Source: protocol-docs/handshake.md, "Request".</remarks>
+/// <remarks>
+/// <para>After this handshake request, the client uses the same socket only to send wake-up bytes.</para>
+/// <para>Source: protocol-docs/handshake.md, "Request".</para>
+/// </remarks>
 public readonly record struct ConnectRequest(uint MaxMessageSize)
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public const int Size = WireLimits.ConnectRequestSize;
 
-    /// <summary>Reads a request. The size in its header is ignored, as the daemon does.</summary>
-    /// <param name="source">The message, from its first byte; more bytes may follow.</param>
+    /// <summary>
+    /// Reads a handshake request from a buffer. Like the server, this method ignores the size field in the header.
+    /// </summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
     /// <returns>The request.</returns>
-    /// <exception cref="WireFormatException">Too few bytes, or not the id of an authentication.</exception>
+    /// <exception cref="WireFormatException">
+    /// <paramref name="source"/> is too short, or its header does not have the id of a handshake message.
+    /// </exception>
     public static ConnectRequest Read(ReadOnlySpan<byte> source)
     {
         WireReader reader = new(source, "connect request", Size);
@@ -31,57 +38,81 @@ public readonly record struct ConnectRequest(uint MaxMessageSize)
     }
 }
 
-/// <summary>The handshake's response: a refusal, or where the connection's channels are.</summary>
-/// <remarks>Immutable. Source: protocol-docs/handshake.md, "Response".</remarks>
+/// <summary>
+/// The server's response to a <see cref="ConnectRequest"/>. It either refuses the connection, or tells the client where
+/// to find the connection's ring buffers or sockets.
+/// </summary>
+/// <remarks>
+/// <para>This type is immutable.</para>
+/// <para>Source: protocol-docs/handshake.md, "Response".</para>
+/// </remarks>
 public sealed record ConnectResponse
 {
-    /// <summary>Bytes of the message, including a refusal.</summary>
+    /// <summary>The size of the message in bytes. It is the same if the server refuses the connection.</summary>
     public const int Size = WireLimits.ConnectResponseSize;
 
     private const string Message = "connect response";
 
     /// <summary>
-    /// The error as sent: 0, or a negated errno. Some builds of libqb send the errno itself; <see cref="Errno"/> is
-    /// positive for both.
+    /// The error code exactly as the server sent it. It is 0 if the connection was accepted, and otherwise usually a
+    /// negated errno.
     /// </summary>
+    /// <remarks>
+    /// Some builds of libqb send the errno without negating it. <see cref="Errno"/> is positive in both cases.
+    /// </remarks>
     public int Error { get; init; }
 
-    /// <summary>The transport; values that are not in the enum are kept.</summary>
+    /// <summary>
+    /// The transport that the server chose for the connection. A value that has no name in the enum is passed on
+    /// unchanged.
+    /// </summary>
     public IpcConnectionType ConnectionType { get; init; }
 
     /// <summary>
-    /// The largest message in bytes that the connection can carry: as much as the client asked for, or more.
+    /// The size in bytes of the largest message that the connection can carry. It is at least the size that the client
+    /// asked for.
     /// </summary>
     public uint MaxMessageSize { get; init; }
 
-    /// <summary>The daemon's name for the connection: opaque.</summary>
+    /// <summary>An opaque value by which the server identifies the connection.</summary>
     public long ConnectionId { get; init; }
 
     /// <summary>
-    /// Prefix of the request ring's files, or path of the socket transport's control file. Empty in a refusal.
+    /// With shared memory, the path prefix of the files that hold the ring buffer for requests. With the socket
+    /// transport, the path of the connection's control file. It is empty if the connection was refused.
     /// </summary>
     public string RequestName { get; init; } = string.Empty;
 
     /// <summary>
-    /// Prefix of the response ring's files, or base of the datagram sockets' addresses. Empty in a refusal.
+    /// With shared memory, the path prefix of the files that hold the ring buffer for responses. With the socket
+    /// transport, the prefix of the datagram sockets' addresses. It is empty if the connection was refused.
     /// </summary>
     public string ResponseName { get; init; } = string.Empty;
 
-    /// <summary>Prefix of the event ring's files. Empty in a refusal.</summary>
+    /// <summary>
+    /// The path prefix of the files that hold the ring buffer for events. It is empty if the connection uses the socket
+    /// transport or was refused.
+    /// </summary>
     public string EventName { get; init; } = string.Empty;
 
-    /// <summary>The errno of a refusal as a positive number; 0 when the connection was granted.</summary>
+    /// <summary>
+    /// The reason why the server refused the connection, as a positive errno. It is 0 if the connection was accepted.
+    /// </summary>
     /// <remarks>
-    /// Any <see cref="Error"/> but 0 is a refusal. <see cref="int.MaxValue"/> stands for <see cref="int.MinValue"/>.
+    /// This is the absolute value of <see cref="Error"/>. If <see cref="Error"/> is <see cref="int.MinValue"/>, whose
+    /// absolute value does not fit into an <c>int</c>, the result is <see cref="int.MaxValue"/>.
     /// </remarks>
     public int Errno => Error == int.MinValue ? int.MaxValue : Math.Abs(Error);
 
-    /// <summary>Reads a response. If it is a refusal, the names are not read, because they can be garbage.</summary>
-    /// <param name="source">The message, from its first byte; more bytes may follow.</param>
+    /// <summary>
+    /// Reads a handshake response from a buffer. If the server refused the connection, <see cref="RequestName"/>,
+    /// <see cref="ResponseName"/> and <see cref="EventName"/> are left empty, because their bytes can be garbage.
+    /// </summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
     /// <returns>The response.</returns>
     /// <exception cref="WireFormatException">
-    /// Too few bytes, not the id of an authentication, a wrong size in the header, a name without its NUL or not in
-    /// UTF-8, or the layout of a 32-bit daemon.
+    /// <paramref name="source"/> is too short, or its header has a wrong id or size. It is also thrown if a name is not
+    /// NUL-terminated UTF-8, or if the response comes from a 32-bit server.
     /// </exception>
     public static ConnectResponse Read(ReadOnlySpan<byte> source)
     {
@@ -158,23 +189,31 @@ public sealed record ConnectResponse
     }
 }
 
-/// <summary>Which transport the daemon chose for a connection, with the wire's values.</summary>
+/// <summary>The transport that a libqb server, such as corosync, chose for a connection.</summary>
 /// <remarks>
-/// Source: qb/qbipcs.h (<c>enum qb_ipc_type</c>), protocol-docs/handshake.md, "Response". Other values may arrive; they
-/// are kept as they are.
+/// <para>
+/// The numeric values are those of the protocol. If the server sends a value that has no name in this enum, the value
+/// is passed on unchanged.
+/// </para>
+/// <para>Source: qb/qbipcs.h (<c>enum qb_ipc_type</c>), protocol-docs/handshake.md, "Response".</para>
 /// </remarks>
 public enum IpcConnectionType
 {
-    /// <summary>Datagram sockets (protocol-docs/socket-transport.md).</summary>
+    /// <summary>
+    /// Messages are sent over Unix datagram sockets. See protocol-docs/socket-transport.md in the repository.
+    /// </summary>
     Socket = 0,
 
-    /// <summary>Rings in shared memory (protocol-docs/shared-memory-rings.md); corosync's default on Linux.</summary>
+    /// <summary>
+    /// Messages are sent through ring buffers in shared memory. This is corosync's default on Linux. See
+    /// protocol-docs/shared-memory-rings.md in the repository.
+    /// </summary>
     SharedMemory = 1,
 
-    /// <summary>POSIX message queues: declared by libqb, never implemented.</summary>
+    /// <summary>POSIX message queues. libqb declares this transport, but does not implement it.</summary>
     PosixMessageQueue = 2,
 
-    /// <summary>System V message queues: declared by libqb, never implemented.</summary>
+    /// <summary>System V message queues. libqb declares this transport, but does not implement it.</summary>
     SystemVMessageQueue = 3,
 }
 

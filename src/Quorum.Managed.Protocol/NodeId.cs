@@ -3,22 +3,28 @@ using System.Numerics;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The number of a cluster node, as in corosync.conf's <c>nodeid</c>.</summary>
-/// <param name="Value">The 32-bit number; corosync assigns 1 and up.</param>
+/// <summary>The id of a cluster node, which corosync.conf calls <c>nodeid</c>.</summary>
+/// <param name="Value">The id as a 32-bit number. The ids of real nodes are 1 or higher.</param>
 /// <remarks>
+/// <para>In memory, this struct has the same layout as in a message, which is four bytes in native byte order.</para>
+/// <para>
 /// Source: protocol-docs/quorum-messages.md, "Node ids". The layout is that of the wire (four bytes, native order).
+/// </para>
 /// </remarks>
 public readonly record struct NodeId(uint Value) : IComparable<NodeId>
 {
     internal const int Size = sizeof(uint);
 
-    /// <summary>Compares by number.</summary>
-    /// <param name="other">The other node.</param>
-    /// <returns>Below, at or above zero, as usual.</returns>
+    /// <summary>Compares this node id with another one by numeric value.</summary>
+    /// <param name="other">The node id to compare with.</param>
+    /// <returns>
+    /// A negative number if this id is lower than <paramref name="other"/>, zero if they are equal, and a positive
+    /// number if this id is higher.
+    /// </returns>
     public int CompareTo(NodeId other) => Value.CompareTo(other.Value);
 
-    /// <summary>The number in decimal, as corosync's tools print it.</summary>
-    /// <returns>For example <c>3</c>.</returns>
+    /// <summary>Returns the id as a decimal number, as corosync's tools print it.</summary>
+    /// <returns>The formatted id, for example <c>3</c>.</returns>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 
     /// <inheritdoc cref="IComparisonOperators{TSelf, TOther, TResult}.op_LessThan"/>

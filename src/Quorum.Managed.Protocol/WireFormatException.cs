@@ -3,12 +3,15 @@ using System.Text;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>Bytes from a peer do not follow the protocol. Reading a peer's bytes throws no other exception.</summary>
-/// <remarks>The connection they came from cannot be trusted any further.</remarks>
+/// <summary>
+/// The exception that is thrown when a received message does not follow the protocol. The <c>Read</c> methods of the
+/// message types throw no other exception for bad input.
+/// </summary>
+/// <remarks>After this exception, the connection that delivered the message can no longer be trusted.</remarks>
 public sealed class WireFormatException : Exception
 {
-    /// <summary>Creates it.</summary>
-    /// <param name="message">What was expected and what was found.</param>
+    /// <summary>Creates the exception with the specified error message.</summary>
+    /// <param name="message">A description of what was expected and what was found.</param>
     public WireFormatException(string message)
         : base(message)
     {

@@ -3,17 +3,25 @@ using Quorum.Managed.Protocol.Cfg;
 namespace Quorum.Managed.Protocol;
 
 /// <summary>
-/// Somebody has asked this node's corosync to stop. This is the message behind cfg's shutdown callback. The daemon
-/// waits for the replies of all tracking clients.
+/// An event that asks the client whether the local corosync may shut down. It corresponds to the shutdown callback of
+/// corosync's cfg service. Answer it with a <see cref="ReplyToShutdownRequest"/>.
 /// </summary>
-/// <param name="Flags">How corosync is to stop.</param>
-/// <remarks>Source: corosync_cfg_initialize(3), protocol-docs/cfg.md, "TESTSHUTDOWN event".</remarks>
+/// <param name="Flags">
+/// The kind of shutdown that was requested, which determines whether a client can prevent it.
+/// </param>
+/// <remarks>
+/// <para>
+/// corosync sends this event to all subscribed clients when someone asks it to shut down, and then waits for their
+/// replies. It waits for at most <c>cfg.shutdown_timeout</c>, which defaults to 5 s.
+/// </para>
+/// <para>Source: corosync_cfg_initialize(3), protocol-docs/cfg.md, "TESTSHUTDOWN event".</para>
+/// </remarks>
 public readonly record struct TestShutdownEvent(CfgShutdownFlags Flags) : IWireEvent<TestShutdownEvent>
 {
     /// <inheritdoc/>
     public static int Id => 10;
 
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => CfgLayout.TestShutdown.Size;
 
     /// <inheritdoc/>
@@ -32,19 +40,31 @@ public readonly record struct TestShutdownEvent(CfgShutdownFlags Flags) : IWireE
     }
 }
 
-/// <summary>How corosync was asked to stop. A daemon can send other numbers; they are kept.</summary>
+/// <summary>
+/// The kind of shutdown that was requested of corosync, which determines whether its clients can prevent it.
+/// </summary>
 /// <remarks>
-/// Source: corosync_cfg_try_shutdown(3) (<c>corosync_cfg_shutdown_flags_t</c>), protocol-docs/cfg.md, "TESTSHUTDOWN
-/// event".
+/// <para>If corosync sends a value that has no name in this enum, the value is passed on unchanged.</para>
+/// <para>
+/// Source: corosync_cfg_try_shutdown(3) (<c>corosync_cfg_shutdown_flags_t</c>), protocol-docs/cfg.md,
+/// "TESTSHUTDOWN event".
+/// </para>
 /// </remarks>
 public enum CfgShutdownFlags
 {
-    /// <summary>It stops only if all agree (COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST).</summary>
+    /// <summary>
+    /// corosync shuts down only if all subscribed clients agree (COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST).
+    /// </summary>
     Request = 0,
 
-    /// <summary>It stops whatever the replies are (COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS).</summary>
+    /// <summary>
+    /// corosync asks the subscribed clients, but shuts down regardless of their replies
+    /// (COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS).
+    /// </summary>
     Regardless = 1,
 
-    /// <summary>It stops at once; nobody is asked (COROSYNC_CFG_SHUTDOWN_FLAG_IMMEDIATE).</summary>
+    /// <summary>
+    /// corosync shuts down immediately, without asking its clients (COROSYNC_CFG_SHUTDOWN_FLAG_IMMEDIATE).
+    /// </summary>
     Immediate = 2,
 }

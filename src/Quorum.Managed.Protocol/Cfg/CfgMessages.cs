@@ -2,7 +2,10 @@ using System.Net;
 
 namespace Quorum.Managed.Protocol.Cfg;
 
-/// <summary>Asks cfg for the local node's id: corosync_cfg_local_get(3).</summary>
+/// <summary>
+/// A request that asks corosync's cfg service for the id of the local node. It corresponds to
+/// corosync_cfg_local_get(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cfg.md, "LOCAL_GET".</remarks>
 public readonly record struct LocalGetRequest : IWireRequest<LocalGetResponse>
 {
@@ -23,14 +26,14 @@ public readonly record struct LocalGetRequest : IWireRequest<LocalGetResponse>
     public int WriteTo(Span<byte> destination) => WireWriter.ForRequest(destination, Id, Size).Length;
 }
 
-/// <summary>Answers <see cref="LocalGetRequest"/>.</summary>
-/// <param name="Error">The result.</param>
-/// <param name="NodeId">The local node; 0 with an error.</param>
+/// <summary>The response to a <see cref="LocalGetRequest"/>, with the id of the local node.</summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="NodeId">The id of the local node, or 0 if the request failed.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "LOCAL_GET".</remarks>
 public readonly record struct LocalGetResponse(CorosyncError Error, NodeId NodeId = default)
     : IWireResponse<LocalGetResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<LocalGetResponse>.MaxSize => Size;
@@ -44,8 +47,11 @@ public readonly record struct LocalGetResponse(CorosyncError Error, NodeId NodeI
         WireWriter.NumberResponse(destination, LocalGetRequest.ResponseId, Error, NodeId);
 }
 
-/// <summary>Asks cfg for a node's addresses: corosync_cfg_get_node_addrs(3).</summary>
-/// <param name="NodeId">The node; 0 stands for the local node.</param>
+/// <summary>
+/// A request that asks corosync's cfg service for a node's IP addresses. It corresponds to
+/// corosync_cfg_get_node_addrs(3).
+/// </summary>
+/// <param name="NodeId">The id of the node to ask about, or 0 for the local node.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "GET_NODE_ADDRS".</remarks>
 public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequest<GetNodeAddressesResponse>
 {
@@ -59,7 +65,9 @@ public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequ
     public static int ResponseId => 11;
 
     /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.NotExist"/>, if the node is not known.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. That is the case for
+    /// <see cref="CorosyncError.Ok"/>, and for <see cref="CorosyncError.NotExist"/>, which means that corosync does not
+    /// know the node.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.NotExist;
 
@@ -71,16 +79,23 @@ public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequ
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, NodeId);
 }
 
-/// <summary>Answers <see cref="GetNodeAddressesRequest"/>.</summary>
+/// <summary>
+/// The response to a <see cref="GetNodeAddressesRequest"/>, with a node's IP addresses. corosync reports only one
+/// address family for all of the node's network links. So if the cluster has both IPv4 and IPv6 links, the addresses
+/// are wrong for the links of the other family.
+/// </summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/>, or <see cref="CorosyncError.NotExist"/> for an unknown node.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success, and <see cref="CorosyncError.NotExist"/>
+/// if corosync does not know the node.
 /// </param>
 /// <param name="Addresses">
-/// The addresses, one for each link; an empty list if they are neither IPv4 nor IPv6. Null with an error.
+/// The node's addresses, one for each network link, or null if the request failed. If the links mix IPv4 and IPv6, some
+/// addresses are wrong, because corosync reports one address family for all of them. The list is empty if that family
+/// is neither IPv4 nor IPv6.
 /// </param>
 /// <remarks>
-/// Before version 3.1.10, corosync leaves out addresses that begin with two zero bytes, such as ::1. Source:
-/// protocol-docs/cfg.md, "GET_NODE_ADDRS".
+/// <para>Before version 3.1.10, corosync omits addresses that begin with two zero bytes, such as ::1.</para>
+/// <para>Source: protocol-docs/cfg.md, "GET_NODE_ADDRS".</para>
 /// </remarks>
 public readonly record struct GetNodeAddressesResponse(
     CorosyncError Error, IReadOnlyList<IPAddress>? Addresses = null) : IWireResponse<GetNodeAddressesResponse>
@@ -89,7 +104,7 @@ public readonly record struct GetNodeAddressesResponse(
 
     static int IWireResponse<GetNodeAddressesResponse>.MaxSize => SizeOf(CfgLayout.Addresses.Most);
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>Returns the size in bytes of a response that contains the given number of addresses.</summary>
     public static int SizeOf(int count) => CfgLayout.Addresses.List + (CfgLayout.Addresses.AddressSize * count);
 
     /// <inheritdoc/>
@@ -145,10 +160,13 @@ public readonly record struct GetNodeAddressesResponse(
 }
 
 /// <summary>
-/// Asks cfg for the state of a node and its links: corosync_cfg_node_status_get(3). It exists since corosync 3.1.1.
-/// Never send it to corosync 2.x, which does not check the id and can crash.
+/// A request that asks corosync's cfg service for the state of a node and of the network links to it. It corresponds to
+/// corosync_cfg_node_status_get(3), and requires corosync 3.1.1 or newer. Never send this request to corosync 2.x,
+/// which does not check request ids and can crash.
 /// </summary>
-/// <param name="NodeId">The node. Unlike in other requests, 0 does not stand for the local node.</param>
+/// <param name="NodeId">
+/// The id of the node to ask about. Unlike in other requests, 0 does not mean the local node.
+/// </param>
 /// <remarks>Source: protocol-docs/cfg.md, "NODESTATUSGET".</remarks>
 public readonly record struct NodeStatusRequest(NodeId NodeId) : IWireRequest<NodeStatusResponse>
 {
@@ -162,7 +180,9 @@ public readonly record struct NodeStatusRequest(NodeId NodeId) : IWireRequest<No
     public static int ResponseId => 16;
 
     /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.FailedOperation"/>, if the node is not known.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. That is the case for
+    /// <see cref="CorosyncError.Ok"/>, and for <see cref="CorosyncError.FailedOperation"/>, which means that corosync
+    /// does not know the node.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.FailedOperation;
 
@@ -189,16 +209,21 @@ public readonly record struct NodeStatusRequest(NodeId NodeId) : IWireRequest<No
     }
 }
 
-/// <summary>Answers <see cref="NodeStatusRequest"/>.</summary>
+/// <summary>
+/// The response to a <see cref="NodeStatusRequest"/>, with the state of a node and of the network links to it.
+/// </summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/>, or <see cref="CorosyncError.FailedOperation"/> for a node that knet does not know.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. If corosync uses the knet transport and
+/// does not know the node, it is <see cref="CorosyncError.FailedOperation"/>.
 /// </param>
-/// <param name="Status">The answer. Null with an error.</param>
+/// <param name="Status">The state of the node and its links, or null if the request failed.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "NODESTATUSGET".</remarks>
 public readonly record struct NodeStatusResponse(CorosyncError Error, CfgNodeStatus? Status = null)
     : IWireResponse<NodeStatusResponse>
 {
-    /// <summary>Bytes of the message; with an error it has 32.</summary>
+    /// <summary>
+    /// The size of the message in bytes if the request succeeded. If it failed, the message has 32 bytes.
+    /// </summary>
     public static int Size => CfgLayout.NodeStatus.Size;
 
     static int IWireResponse<NodeStatusResponse>.MaxSize => Size;
@@ -292,7 +317,10 @@ public readonly record struct NodeStatusResponse(CorosyncError Error, CfgNodeSta
     private static int At(int link) => CfgLayout.NodeStatus.Links + (CfgLayout.NodeStatus.LinkSize * link);
 }
 
-/// <summary>Asks cfg for the state of all links, as text: corosync_cfg_ring_status_get(3).</summary>
+/// <summary>
+/// A request that asks corosync's cfg service for the state of the local node's network links, as text. It corresponds
+/// to corosync_cfg_ring_status_get(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cfg.md, "RINGSTATUSGET".</remarks>
 public readonly record struct RingStatusRequest : IWireRequest<RingStatusResponse>
 {
@@ -313,20 +341,25 @@ public readonly record struct RingStatusRequest : IWireRequest<RingStatusRespons
     public int WriteTo(Span<byte> destination) => WireWriter.ForRequest(destination, Id, Size).Length;
 }
 
-/// <summary>Answers <see cref="RingStatusRequest"/>.</summary>
-/// <param name="Error">The result.</param>
+/// <summary>
+/// The response to a <see cref="RingStatusRequest"/>, with the state of the local node's network links as text.
+/// </summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
 /// <param name="Links">
-/// For each link the local address, with the link's number before it in corosync 3, and the link's state as text. Null
-/// with an error.
+/// The name and the state of each link, or null if the request failed. The name is the link's local address. corosync 3
+/// puts the link's number in front of the address.
 /// </param>
 /// <remarks>
-/// With udpu the state is <c>OK</c>; with knet it has one character for each node. Source: protocol-docs/cfg.md,
-/// "RINGSTATUSGET".
+/// <para>
+/// With corosync's udpu transport, a link's state is <c>OK</c>. With the knet transport, the state has one character
+/// for each node.
+/// </para>
+/// <para>Source: protocol-docs/cfg.md, "RINGSTATUSGET".</para>
 /// </remarks>
 public readonly record struct RingStatusResponse(
     CorosyncError Error, IReadOnlyList<(string Name, string State)>? Links = null) : IWireResponse<RingStatusResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => CfgLayout.RingStatus.Size;
 
     static int IWireResponse<RingStatusResponse>.MaxSize => Size;
@@ -385,8 +418,9 @@ public readonly record struct RingStatusResponse(
 }
 
 /// <summary>
-/// Subscribes to the question whether corosync may stop: corosync_cfg_trackstart(3). Never send it to corosync 2.x,
-/// which does not check the id and can crash.
+/// A request that subscribes to <see cref="TestShutdownEvent"/>, with which corosync asks its clients whether it may
+/// shut down. It corresponds to corosync_cfg_trackstart(3). Never send this request to corosync 2.x, which does not
+/// check request ids and can crash.
 /// </summary>
 /// <remarks>Source: protocol-docs/cfg.md, "TRACKSTART and TRACKSTOP".</remarks>
 public readonly record struct CfgTrackStartRequest : IWireRequest<StatusResponse>
@@ -409,11 +443,16 @@ public readonly record struct CfgTrackStartRequest : IWireRequest<StatusResponse
 }
 
 /// <summary>
-/// Ends the subscription to the question whether corosync may stop: corosync_cfg_trackstop(3). If a question is still
-/// open, the daemon counts it as answered with yes. Never send it to corosync 2.x, which does not check the id and can
-/// crash.
+/// A request that unsubscribes from <see cref="TestShutdownEvent"/>, with which corosync asks its clients whether it
+/// may shut down. It corresponds to corosync_cfg_trackstop(3). Never send this request to corosync 2.x, which does not
+/// check request ids and can crash.
 /// </summary>
-/// <remarks>Source: protocol-docs/cfg.md, "TRACKSTART and TRACKSTOP".</remarks>
+/// <remarks>
+/// <para>
+/// If corosync is waiting for replies to that event, it counts this request as the client's consent to the shutdown.
+/// </para>
+/// <para>Source: protocol-docs/cfg.md, "TRACKSTART and TRACKSTOP".</para>
+/// </remarks>
 public readonly record struct CfgTrackStopRequest : IWireRequest<StatusResponse>
 {
     /// <inheritdoc/>
@@ -434,11 +473,11 @@ public readonly record struct CfgTrackStopRequest : IWireRequest<StatusResponse>
 }
 
 /// <summary>
-/// Answers the question whether corosync may stop: corosync_cfg_replyto_shutdown(3). The daemon only counts replies, so
-/// a second reply from one client counts as another client's reply. Reply exactly once to each
-/// <see cref="TestShutdownEvent"/>.
+/// A request that tells corosync whether it may shut down. It corresponds to corosync_cfg_replyto_shutdown(3). Send it
+/// exactly once for each <see cref="TestShutdownEvent"/>. corosync only counts the replies, so it would take a second
+/// reply as coming from another client.
 /// </summary>
-/// <param name="Allow">Whether corosync may stop.</param>
+/// <param name="Allow">Whether the client allows corosync to shut down.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "REPLYTOSHUTDOWN".</remarks>
 public readonly record struct ReplyToShutdownRequest(bool Allow) : IWireRequest<StatusResponse>
 {

@@ -1,29 +1,46 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The state of one node and its links, as the local node sees them. Immutable.</summary>
-/// <param name="NodeId">The node.</param>
-/// <param name="IsReachable">Whether any link to it works.</param>
-/// <param name="IsRemote">Whether knet calls it remote.</param>
-/// <param name="IsExternal">Whether knet calls it external.</param>
-/// <param name="Links">
-/// The links that are configured. None for a node that a transport other than knet does not know.
+/// <summary>The state of a node and of the network links to it, as seen from the local node.</summary>
+/// <param name="NodeId">The id of the node that this status describes.</param>
+/// <param name="IsReachable">Whether at least one network link to the node works.</param>
+/// <param name="IsRemote">
+/// The <c>remote</c> flag that knet, corosync's network transport, reports for the node. It was false in all clusters
+/// that we tested.
 /// </param>
-/// <remarks>Source: corosync_cfg_node_status_get(3), protocol-docs/cfg.md, "NODESTATUSGET".</remarks>
+/// <param name="IsExternal">
+/// The <c>external</c> flag that knet, corosync's network transport, reports for the node. It was false in all clusters
+/// that we tested.
+/// </param>
+/// <param name="Links">
+/// The configured network links to the node. The list is empty if corosync does not know the node and uses a transport
+/// other than knet.
+/// </param>
+/// <remarks>
+/// <para>This type is immutable.</para>
+/// <para>Source: corosync_cfg_node_status_get(3), protocol-docs/cfg.md, "NODESTATUSGET".</para>
+/// </remarks>
 public sealed record CfgNodeStatus(
     NodeId NodeId, bool IsReachable, bool IsRemote, bool IsExternal, IReadOnlyList<CfgLink> Links);
 
-/// <summary>One link from the local node to another.</summary>
-/// <param name="Number">The link's number, 0 to 7.</param>
-/// <param name="IsEnabled">Whether the link is in use. This does not change when the other node is lost.</param>
+/// <summary>The state of one network link from the local node to a node of the cluster.</summary>
+/// <param name="Number">The link's number, from 0 to 7.</param>
+/// <param name="IsEnabled">Whether the link is enabled. It stays enabled when the other node is lost.</param>
 /// <param name="IsConnected">
-/// Whether the other end answers. Only knet tests this. With other transports it is true until the node is lost.
+/// Whether the other node responds on this link. Only corosync's knet transport tests each link. With other transports,
+/// the value is true until the node drops out of the membership.
 /// </param>
-/// <param name="Mtu">The bytes of a packet on the link. For the local node it is 65535.</param>
+/// <param name="Mtu">
+/// The maximum size in bytes of a packet on the link. With corosync's knet transport, it is 65535 for the link from the
+/// local node to itself.
+/// </param>
 /// <param name="Source">
-/// The local address. With a transport other than knet it is the other node's address, and
-/// <paramref name="Destination"/> is empty.
+/// The local address of the link. If corosync uses a transport other than knet, this is the other node's address
+/// instead, and <see cref="Destination"/> is empty.
 /// </param>
-/// <param name="Destination">The other node's address.</param>
+/// <param name="Destination">
+/// The other node's address. If corosync uses a transport other than knet, it is empty, and <see cref="Source"/> has
+/// that address.
+/// </param>
 /// <param name="IsDynamicallyConnected">
 /// Whether the other node connected from an address that was not configured.
 /// </param>

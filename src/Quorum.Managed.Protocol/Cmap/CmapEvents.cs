@@ -2,20 +2,35 @@ using Quorum.Managed.Protocol.Cmap;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>A key was added, changed or deleted: what cmap's notify callback gets.</summary>
-/// <param name="Tag">The number of the client's track_add.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Change">One of the changes.</param>
-/// <param name="NewValue">The new value. Its type is <see cref="CmapValueType.None"/> if the key was deleted.</param>
-/// <param name="OldValue">The value before; one of type <see cref="CmapValueType.None"/> when added.</param>
-/// <remarks>Source: cmap_track_add(3), protocol-docs/cmap.md, "NOTIFY".</remarks>
+/// <summary>
+/// An event that reports that a key of corosync's cmap service was added, modified or deleted. It corresponds to the
+/// callback of cmap_track_add(3).
+/// </summary>
+/// <param name="Tag">The tag that the client passed in its <see cref="CmapTrackAddRequest"/>.</param>
+/// <param name="Key">The name of the key that changed.</param>
+/// <param name="Change">Whether the key was added, modified or deleted.</param>
+/// <param name="NewValue">
+/// The value after the change. If a key of the configuration map was deleted, the value's type is
+/// <see cref="CmapValueType.None"/>.
+/// </param>
+/// <param name="OldValue">
+/// The value before the change. If a key was added to the configuration map, the value's type is
+/// <see cref="CmapValueType.None"/>.
+/// </param>
+/// <remarks>
+/// <para>
+/// If a key of the statistics map is added or deleted, both <see cref="NewValue"/> and <see cref="OldValue"/> contain
+/// its value.
+/// </para>
+/// <para>Source: cmap_track_add(3), protocol-docs/cmap.md, "NOTIFY".</para>
+/// </remarks>
 public readonly record struct CmapChangedEvent(
     ulong Tag, string Key, CmapChanges Change, CmapValue NewValue, CmapValue OldValue) : IWireEvent<CmapChangedEvent>
 {
     /// <inheritdoc/>
     public static int Id => 9;
 
-    /// <summary>The message's size.</summary>
+    /// <summary>The size of the message in bytes, including the old and the new value.</summary>
     public int Size => CmapLayout.Notify.Values + LengthOf(NewValue) + LengthOf(OldValue);
 
     /// <inheritdoc/>
@@ -58,24 +73,25 @@ public readonly record struct CmapChangedEvent(
 }
 
 /// <summary>
-/// The kinds of changes to keys. In a request: the kinds to report. In a notification: the kind that happened.
+/// The kinds of changes to a key of corosync's cmap service. A subscription combines the kinds that it wants reported.
+/// A notification has the one kind that occurred.
 /// </summary>
 /// <remarks>Source: cmap_track_add(3), protocol-docs/cmap.md, "TRACK_ADD".</remarks>
 [Flags]
 public enum CmapChanges
 {
-    /// <summary>Not set.</summary>
+    /// <summary>No kind of change is selected.</summary>
     None = 0,
 
     /// <summary>A key was deleted (CMAP_TRACK_DELETE).</summary>
     Deleted = 1,
 
-    /// <summary>A key got another value (CMAP_TRACK_MODIFY).</summary>
+    /// <summary>The value of a key changed (CMAP_TRACK_MODIFY).</summary>
     Modified = 2,
 
     /// <summary>A key was added (CMAP_TRACK_ADD).</summary>
     Added = 4,
 
-    /// <summary>All of these.</summary>
+    /// <summary>All kinds of changes, which are deletions, modifications and additions.</summary>
     All = Deleted | Modified | Added,
 }

@@ -1,17 +1,23 @@
 namespace Quorum.Managed.Protocol.Cmap;
 
-/// <summary>
-/// Asks cmap for a key's value, of any type. The request always offers enough room for the longest value. Less room can
-/// harm the daemon, and with more room the answer is lost.
-/// </summary>
+/// <summary>A request that asks corosync's cmap service for the value of a key, whatever its type.</summary>
 /// <remarks>
-/// Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET request", "Buffer sizes that harm the daemon".
+/// <para>
+/// The request always specifies a buffer size that fits the longest possible value. A smaller size can corrupt
+/// corosync's memory or crash it. With a larger size, the response may not fit into the ring buffer, and corosync then
+/// drops it.
+/// </para>
+/// <para>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET request", "Buffer sizes that harm the daemon".</para>
 /// </remarks>
 public readonly record struct CmapGetRequest : IWireRequest<CmapGetResponse>
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="key">The key, 1 to 255 bytes in UTF-8, without a NUL.</param>
-    /// <exception cref="ArgumentException">The key cannot be sent.</exception>
+    /// <summary>Creates a request for the value of the specified key.</summary>
+    /// <param name="key">
+    /// The name of the key. It must be 1 to 255 bytes long in UTF-8, and must not contain a NUL character.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="key"/> is null, empty or too long, or contains a NUL character.
+    /// </exception>
     public CmapGetRequest(string key) => Key = CmapKeys.Checked(key, nameof(key));
 
     /// <inheritdoc/>
@@ -23,11 +29,16 @@ public readonly record struct CmapGetRequest : IWireRequest<CmapGetResponse>
     /// <inheritdoc/>
     public static int ResponseId => 2;
 
-    /// <summary>The key; null in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The name of the key to read. It is null if the request was created with <c>default</c> instead of a constructor.
+    /// Such a request cannot be sent.
+    /// </summary>
     public string Key { get; }
 
     /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.NotExist"/>, if the key does not exist.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. That is the case for
+    /// <see cref="CorosyncError.Ok"/>, and for <see cref="CorosyncError.NotExist"/>, which means that the key does not
+    /// exist.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.NotExist;
 
@@ -35,11 +46,14 @@ public readonly record struct CmapGetRequest : IWireRequest<CmapGetResponse>
     public int WriteTo(Span<byte> destination) => CmapKeys.WriteGet(destination, Key, CmapLayout.Get.ValueBufferSize);
 }
 
-/// <summary>Answers <see cref="CmapGetRequest"/>.</summary>
+/// <summary>The response to a <see cref="CmapGetRequest"/>, with the value of a key.</summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/> when the key exists, <see cref="CorosyncError.NotExist"/> when not.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> if the key exists, and
+/// <see cref="CorosyncError.NotExist"/> if it does not.
 /// </param>
-/// <param name="Value">The value; with an error, one of type <see cref="CmapValueType.None"/>.</param>
+/// <param name="Value">
+/// The value of the key. If the request failed, the value's type is <see cref="CmapValueType.None"/>.
+/// </param>
 /// <remarks>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</remarks>
 public readonly record struct CmapGetResponse(CorosyncError Error, CmapValue Value = default)
     : IWireResponse<CmapGetResponse>
@@ -53,19 +67,27 @@ public readonly record struct CmapGetResponse(CorosyncError Error, CmapValue Val
         return error == CorosyncError.Ok ? new(error, CmapValues.Read(reader)) : new(error);
     }
 
-    /// <summary>The size of the message that answers a request with this room.</summary>
-    /// <param name="room">The request's room for the value in bytes.</param>
-    /// <returns>Bytes.</returns>
+    /// <summary>
+    /// Returns the size of this response, which depends on the buffer size that the request specified for the value.
+    /// </summary>
+    /// <param name="room">The buffer size in bytes that the request specified for the value.</param>
+    /// <returns>The size of the message in bytes.</returns>
     public int SizeFor(int room) => CmapLayout.Get.Value + (Error == CorosyncError.Ok ? room : 0);
 
-    /// <summary>Writes the message as a daemon does; padding is zero.</summary>
-    /// <param name="destination">At least as many bytes as <see cref="SizeFor"/> says.</param>
-    /// <param name="room">
-    /// The request's room for the value in bytes; 0 sends type and length only.
+    /// <summary>
+    /// Writes the response to a buffer, in the format in which corosync sends it. Padding bytes are set to zero.
+    /// </summary>
+    /// <param name="destination">
+    /// The buffer to write to. It must have at least as many bytes as <see cref="SizeFor"/> returns.
     /// </param>
-    /// <returns>The bytes written.</returns>
+    /// <param name="room">
+    /// The buffer size in bytes that the request specified for the value. If it is 0, only the value's type and length
+    /// are written.
+    /// </param>
+    /// <returns>The number of bytes written.</returns>
     /// <exception cref="ArgumentException">
-    /// <paramref name="destination"/> is too small, or the value does not fit into the room.
+    /// <paramref name="destination"/> is too small, or <paramref name="room"/> is greater than 0 but too small for the
+    /// value.
     /// </exception>
     public int WriteTo(Span<byte> destination, int room)
     {
@@ -91,11 +113,15 @@ public readonly record struct CmapGetResponse(CorosyncError Error, CmapValue Val
 }
 
 /// <summary>
-/// Asks cmap for a key's value if that is an integer. The answer is small, and reading it allocates nothing. The
-/// request always offers far more room than a number needs, because too little room can harm the daemon.
+/// A request that asks corosync's cmap service for the value of a key that holds a number. The response is small, and
+/// reading it allocates nothing.
 /// </summary>
 /// <remarks>
-/// Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET request", "Buffer sizes that harm the daemon".
+/// <para>
+/// The request always specifies a buffer size of 64 bytes for the value. That is far more than a number needs, because
+/// a buffer that is too small can corrupt corosync's memory or crash it.
+/// </para>
+/// <para>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET request", "Buffer sizes that harm the daemon".</para>
 /// </remarks>
 public readonly record struct CmapGetNumberRequest : IWireRequest<CmapGetNumberResponse>
 {
@@ -111,12 +137,16 @@ public readonly record struct CmapGetNumberRequest : IWireRequest<CmapGetNumberR
     /// <inheritdoc/>
     public static int ResponseId => 2;
 
-    /// <summary>The key; null in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The name of the key to read. It is null if the request was created with <c>default</c> instead of a constructor.
+    /// Such a request cannot be sent.
+    /// </summary>
     public string Key { get; }
 
     /// <summary>
-    /// Two errors are ordinary answers: <see cref="CorosyncError.NotExist"/> if the key does not exist, and
-    /// <see cref="CorosyncError.InvalidParam"/> if its value is longer than a number.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. Besides
+    /// <see cref="CorosyncError.Ok"/>, two codes are normal. <see cref="CorosyncError.NotExist"/> means that the key
+    /// does not exist, and <see cref="CorosyncError.InvalidParam"/> means that its value is longer than 64 bytes.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) =>
         error is CorosyncError.Ok or CorosyncError.NotExist or CorosyncError.InvalidParam;
@@ -125,15 +155,22 @@ public readonly record struct CmapGetNumberRequest : IWireRequest<CmapGetNumberR
     public int WriteTo(Span<byte> destination) => CmapKeys.WriteGet(destination, Key, CmapLayout.Get.NumberBufferSize);
 }
 
-/// <summary>Answers <see cref="CmapGetNumberRequest"/>.</summary>
+/// <summary>
+/// The response to a <see cref="CmapGetNumberRequest"/>, with the value of a key if that value is a number.
+/// </summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/> when the key exists, <see cref="CorosyncError.NotExist"/> when not,
-/// <see cref="CorosyncError.InvalidParam"/> when the value is longer than any number.
+/// The result of the request. It is <see cref="CorosyncError.NotExist"/> if the key does not exist, and
+/// <see cref="CorosyncError.InvalidParam"/> if a value of the configuration map is longer than 64 bytes. A shorter
+/// value gives <see cref="CorosyncError.Ok"/>, even if it is not a number.
 /// </param>
 /// <param name="Value">
-/// The number. If the value is not a number, and with an error, the type is <see cref="CmapValueType.None"/>.
+/// The number that the key holds. If the key holds something else, or if the request failed, the value's type is
+/// <see cref="CmapValueType.None"/>.
 /// </param>
-/// <param name="ValueType">The type of the value, of any value.</param>
+/// <param name="ValueType">
+/// The type of the key's value, even if it is not a number. It is <see cref="CmapValueType.None"/> if the request
+/// failed.
+/// </param>
 /// <remarks>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</remarks>
 public readonly record struct CmapGetNumberResponse(
     CorosyncError Error, CmapValueType ValueType = CmapValueType.None, CmapValue Value = default)
@@ -156,16 +193,21 @@ public readonly record struct CmapGetNumberResponse(
 }
 
 /// <summary>
-/// Finds out whether the daemon is corosync 2.x, by asking cmap whether the key <see cref="Key"/> exists. The key is
-/// fixed, because the request offers no room for a value, and with some keys of the statistics map that kills the
-/// daemon. Send the request while the connection is on the configuration map, as every new connection is.
+/// A request that detects corosync 2.x, by asking the cmap service for a key that exists only in that version. Send it
+/// only while the connection has the configuration map selected, as every new connection does.
 /// </summary>
-/// <remarks>Source: protocol-docs/cmap.md, "Is it corosync 2.x?".</remarks>
+/// <remarks>
+/// <para>
+/// The key is always <see cref="Key"/>. You cannot choose another one, because the request specifies a buffer size of 0
+/// for the value, which crashes corosync for some keys of the statistics map.
+/// </para>
+/// <para>Source: protocol-docs/cmap.md, "Is it corosync 2.x?".</para>
+/// </remarks>
 public readonly record struct OldDaemonProbeRequest : IWireRequest<OldDaemonProbeResponse>
 {
     /// <summary>
-    /// A key that exists only in corosync 2.x. If a daemon has it, never send that daemon a
-    /// <see cref="ModelGetTypeRequest"/> or a <see cref="SetCurrentMapRequest"/>.
+    /// The name of a cmap key that exists only in corosync 2.x. If the key exists, never send a
+    /// <see cref="ModelGetTypeRequest"/> or a <see cref="SetCurrentMapRequest"/>, because they can crash that version.
     /// </summary>
     public const string Key = "runtime.connections.active";
 
@@ -182,10 +224,13 @@ public readonly record struct OldDaemonProbeRequest : IWireRequest<OldDaemonProb
     public int WriteTo(Span<byte> destination) => CmapKeys.WriteGet(destination, Key, bufferSize: 0);
 }
 
-/// <summary>Answers <see cref="OldDaemonProbeRequest"/>. The type and the length of the value are not read.</summary>
+/// <summary>
+/// The response to an <see cref="OldDaemonProbeRequest"/>, whose error code shows whether corosync is version 2.x. The
+/// type and the length of the key's value are not read.
+/// </summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/> from corosync 2.x, <see cref="CorosyncError.NotExist"/> from newer versions. Any
-/// other error leaves the question open.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> from corosync 2.x, and
+/// <see cref="CorosyncError.NotExist"/> from newer versions. Any other code means that the version is unknown.
 /// </param>
 /// <remarks>Source: protocol-docs/cmap.md, "CMAP_GET response".</remarks>
 public readonly record struct OldDaemonProbeResponse(CorosyncError Error) : IWireResponse<OldDaemonProbeResponse>
@@ -201,15 +246,16 @@ public readonly record struct OldDaemonProbeResponse(CorosyncError Error) : IWir
 }
 
 /// <summary>
-/// A CMAP_GET request as a daemon receives it. It can only be read: <see cref="CmapGetRequest"/>,
-/// <see cref="CmapGetNumberRequest"/> and <see cref="OldDaemonProbeRequest"/> are what a client can send.
+/// A request for the value of a cmap key (CMAP_GET), as a server receives it. This type can only be read from a buffer.
+/// To send such a request, use <see cref="CmapGetRequest"/>, <see cref="CmapGetNumberRequest"/> or
+/// <see cref="OldDaemonProbeRequest"/>.
 /// </summary>
 /// <remarks>Source: protocol-docs/cmap.md, "CMAP_GET request".</remarks>
 public readonly record struct ReceivedCmapGet
 {
     /// <summary>
-    /// The largest room for a value that clients offer. If they offered more, the daemon's answer would not fit into
-    /// their rings.
+    /// The largest buffer size, in bytes, that this library's clients request for a value. With a larger size, the
+    /// response might not fit into the client's ring buffer.
     /// </summary>
     public const int LargestRoom = CmapLayout.Get.ValueBufferSize;
 
@@ -219,13 +265,16 @@ public readonly record struct ReceivedCmapGet
         Room = room;
     }
 
-    /// <summary>The id in the request's header.</summary>
+    /// <summary>The id that identifies this type of request in the message header.</summary>
     public static int Id => 2;
 
-    /// <summary>The key; it may be empty.</summary>
+    /// <summary>The name of the requested key. It may be empty.</summary>
     public string Key { get; }
 
-    /// <summary>The room for the value in bytes, as the client says; 0 asks for type and length only.</summary>
+    /// <summary>
+    /// The buffer size in bytes that the client specified for the value. If it is 0, the client wants only the value's
+    /// type and length.
+    /// </summary>
     public ulong Room { get; }
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -238,15 +287,18 @@ public readonly record struct ReceivedCmapGet
 }
 
 /// <summary>
-/// Chooses the map that the connection's later requests read. Never send it to corosync 2.x: that daemon does not check
-/// the id and can crash. <see cref="OldDaemonProbeRequest"/> finds out the version.
+/// A request that selects whether later requests on a cmap connection read corosync's configuration or its statistics.
+/// Never send this request to corosync 2.x, which does not check request ids and can crash. Use
+/// <see cref="OldDaemonProbeRequest"/> to detect that version.
 /// </summary>
 /// <remarks>Source: cmap_initialize_map(3), protocol-docs/cmap.md, "SET_CURRENT_MAP".</remarks>
 public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse>
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="map">The map.</param>
-    /// <exception cref="ArgumentOutOfRangeException">Not one of the maps.</exception>
+    /// <summary>Creates a request that selects the specified map.</summary>
+    /// <param name="map">The map that later requests should read.</param>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// <paramref name="map"/> is neither <see cref="CmapMap.Configuration"/> nor <see cref="CmapMap.Statistics"/>.
+    /// </exception>
     public SetCurrentMapRequest(CmapMap map)
     {
         if (map is not (CmapMap.Configuration or CmapMap.Statistics))
@@ -266,7 +318,10 @@ public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse
     /// <inheritdoc/>
     public static int ResponseId => 10;
 
-    /// <summary>The map; <see cref="CmapMap.None"/> in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The map to select. It is <see cref="CmapMap.None"/> if the request was created with <c>default</c> instead of a
+    /// constructor. Such a request cannot be sent.
+    /// </summary>
     public CmapMap Map { get; }
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -294,17 +349,20 @@ public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse
 }
 
 /// <summary>
-/// Begins to list the keys with a prefix: cmap_iter_init(3). The daemon keeps the iterator until
-/// <see cref="CmapIterFinalizeRequest"/> or the end of the connection.
+/// A request that creates an iterator over the cmap keys that begin with a prefix. It corresponds to cmap_iter_init(3).
+/// corosync keeps the iterator until the client sends a <see cref="CmapIterFinalizeRequest"/> or closes the connection.
 /// </summary>
 /// <remarks>Source: protocol-docs/cmap.md, "ITER_INIT".</remarks>
 public readonly record struct CmapIterInitRequest : IWireRequest<CmapHandleResponse>
 {
-    /// <summary>Creates the request.</summary>
+    /// <summary>Creates a request for an iterator over the keys that begin with the specified prefix.</summary>
     /// <param name="prefix">
-    /// What the keys begin with, at most 255 bytes in UTF-8, without a NUL. Empty for all keys.
+    /// The prefix of the keys to list. It must be at most 255 bytes long in UTF-8, and must not contain a NUL
+    /// character. An empty prefix matches all keys.
     /// </param>
-    /// <exception cref="ArgumentException">The prefix cannot be sent.</exception>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="prefix"/> is null or too long, or contains a NUL character.
+    /// </exception>
     public CmapIterInitRequest(string prefix) => Prefix = CmapKeys.CheckedPrefix(prefix, nameof(prefix));
 
     /// <inheritdoc/>
@@ -316,7 +374,10 @@ public readonly record struct CmapIterInitRequest : IWireRequest<CmapHandleRespo
     /// <inheritdoc/>
     public static int ResponseId => 4;
 
-    /// <summary>The prefix; null in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The prefix of the keys to list. It is null if the request was created with <c>default</c> instead of a
+    /// constructor. Such a request cannot be sent.
+    /// </summary>
     public string Prefix { get; }
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -330,8 +391,8 @@ public readonly record struct CmapIterInitRequest : IWireRequest<CmapHandleRespo
     public int WriteTo(Span<byte> destination) => CmapKeys.ForRequest(destination, Id, Size, Prefix).Length;
 }
 
-/// <summary>Asks for the next key of an iterator: cmap_iter_next(3).</summary>
-/// <param name="Handle">The iterator, as <see cref="CmapIterInitRequest"/> was answered.</param>
+/// <summary>A request for the next key of a cmap iterator. It corresponds to cmap_iter_next(3).</summary>
+/// <param name="Handle">The iterator's handle, from the response to <see cref="CmapIterInitRequest"/>.</param>
 /// <remarks>Source: protocol-docs/cmap.md, "ITER_NEXT".</remarks>
 public readonly record struct CmapIterNextRequest(ulong Handle) : IWireRequest<CmapIterNextResponse>
 {
@@ -345,7 +406,9 @@ public readonly record struct CmapIterNextRequest(ulong Handle) : IWireRequest<C
     public static int ResponseId => 5;
 
     /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.NoSections"/>, if there are no more keys.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. That is the case for
+    /// <see cref="CorosyncError.Ok"/>, and for <see cref="CorosyncError.NoSections"/>, which means that there are no
+    /// more keys.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.NoSections;
 
@@ -357,16 +420,17 @@ public readonly record struct CmapIterNextRequest(ulong Handle) : IWireRequest<C
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, Handle);
 }
 
-/// <summary>Answers <see cref="CmapIterNextRequest"/>.</summary>
+/// <summary>The response to a <see cref="CmapIterNextRequest"/>, with the iterator's next key.</summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/>, or <see cref="CorosyncError.NoSections"/> at the end.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success, and
+/// <see cref="CorosyncError.NoSections"/> if there are no more keys.
 /// </param>
-/// <param name="Key">The key; the default value with an error.</param>
+/// <param name="Key">The next key, or <c>default</c> if there are no more keys or the request failed.</param>
 /// <remarks>Source: protocol-docs/cmap.md, "ITER_NEXT".</remarks>
 public readonly record struct CmapIterNextResponse(CorosyncError Error, CmapKey Key = default)
     : IWireResponse<CmapIterNextResponse>
 {
-    /// <summary>Bytes of the message, also with an error.</summary>
+    /// <summary>The size of the message in bytes. It is the same if the request failed.</summary>
     public static int Size => CmapLayout.Iteration.NextSize;
 
     static int IWireResponse<CmapIterNextResponse>.MaxSize => Size;
@@ -402,8 +466,8 @@ public readonly record struct CmapIterNextResponse(CorosyncError Error, CmapKey 
     }
 }
 
-/// <summary>Ends an iterator: cmap_iter_finalize(3).</summary>
-/// <param name="Handle">The iterator, as <see cref="CmapIterInitRequest"/> was answered.</param>
+/// <summary>A request that releases a cmap iterator. It corresponds to cmap_iter_finalize(3).</summary>
+/// <param name="Handle">The iterator's handle, from the response to <see cref="CmapIterInitRequest"/>.</param>
 /// <remarks>Source: protocol-docs/cmap.md, "ITER_FINALIZE".</remarks>
 public readonly record struct CmapIterFinalizeRequest(ulong Handle) : IWireRequest<StatusResponse>
 {
@@ -425,24 +489,33 @@ public readonly record struct CmapIterFinalizeRequest(ulong Handle) : IWireReque
 }
 
 /// <summary>
-/// Asks for events about the keys with a prefix: cmap_track_add(3). It is not possible to ask about a single key,
-/// because with some keys of the statistics map that kills the daemon.
+/// A request that subscribes to changes of the cmap keys that begin with a prefix. It corresponds to cmap_track_add(3).
 /// </summary>
-/// <remarks>Source: protocol-docs/cmap.md, "TRACK_ADD", "Requests that harm the daemon".</remarks>
+/// <remarks>
+/// <para>
+/// This type does not support subscribing to one exact key, because that crashes corosync for some keys of the
+/// statistics map.
+/// </para>
+/// <para>Source: protocol-docs/cmap.md, "TRACK_ADD", "Requests that harm the daemon".</para>
+/// </remarks>
 public readonly record struct CmapTrackAddRequest : IWireRequest<CmapHandleResponse>
 {
-    /// <summary>Creates the request.</summary>
+    /// <summary>
+    /// Creates a request that subscribes to changes of the keys that begin with the specified prefix.
+    /// </summary>
     /// <param name="map">
-    /// The map that the connection is on. With <see cref="CmapMap.Statistics"/>, the only valid choice is additions and
-    /// deletions together.
+    /// The map that the connection has selected. For <see cref="CmapMap.Statistics"/>, <paramref name="changes"/> must
+    /// be exactly the combination of <see cref="CmapChanges.Added"/> and <see cref="CmapChanges.Deleted"/>.
     /// </param>
     /// <param name="prefix">
-    /// What the keys begin with, at most 255 bytes in UTF-8, without a NUL. Empty for all keys.
+    /// The prefix of the keys to watch. It must be at most 255 bytes long in UTF-8, and must not contain a NUL
+    /// character. An empty prefix matches all keys.
     /// </param>
-    /// <param name="changes">Which changes; at least one.</param>
-    /// <param name="tag">A number of the client's, which comes with each event.</param>
+    /// <param name="changes">The kinds of changes to report. At least one is required.</param>
+    /// <param name="tag">A value of your choice, which corosync includes in each event.</param>
     /// <exception cref="ArgumentException">
-    /// The prefix cannot be sent, or these changes cannot be asked for.
+    /// <paramref name="prefix"/> is null or too long, or contains a NUL character. It is also thrown if
+    /// <paramref name="changes"/> is empty, has unknown bits, or is not allowed for <paramref name="map"/>.
     /// </exception>
     public CmapTrackAddRequest(CmapMap map, string prefix, CmapChanges changes, ulong tag)
     {
@@ -472,13 +545,16 @@ public readonly record struct CmapTrackAddRequest : IWireRequest<CmapHandleRespo
     /// <inheritdoc/>
     public static int ResponseId => 7;
 
-    /// <summary>The prefix; null in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The prefix of the keys to watch. It is null if the request was created with <c>default</c> instead of a
+    /// constructor. Such a request cannot be sent.
+    /// </summary>
     public string Prefix { get; }
 
-    /// <summary>Which changes.</summary>
+    /// <summary>The kinds of changes that the client wants reported.</summary>
     public CmapChanges Changes { get; }
 
-    /// <summary>The number that comes with each event.</summary>
+    /// <summary>A value chosen by the client, which corosync includes in each event of this subscription.</summary>
     public ulong Tag { get; }
 
     /// <inheritdoc/>
@@ -492,8 +568,9 @@ public readonly record struct CmapTrackAddRequest : IWireRequest<CmapHandleRespo
 }
 
 /// <summary>
-/// A TRACK_ADD request as a daemon receives it. It can only be read, and it may be one that this library's clients
-/// cannot send.
+/// A request to subscribe to changes of cmap keys (TRACK_ADD), as a server receives it. This type can only be read from
+/// a buffer. It can also represent requests that <see cref="CmapTrackAddRequest"/> does not allow, such as a
+/// subscription to one exact key.
 /// </summary>
 /// <remarks>Source: protocol-docs/cmap.md, "TRACK_ADD".</remarks>
 public readonly record struct ReceivedCmapTrackAdd
@@ -505,25 +582,33 @@ public readonly record struct ReceivedCmapTrackAdd
         Tag = tag;
     }
 
-    /// <summary>The id in the request's header.</summary>
+    /// <summary>The id that identifies this type of request in the message header.</summary>
     public static int Id => 7;
 
-    /// <summary>The key, or the prefix; it may be empty.</summary>
+    /// <summary>
+    /// The key to watch, or the prefix of the keys if <see cref="IsPrefix"/> is true. It may be empty.
+    /// </summary>
     public string Name { get; }
 
-    /// <summary>The bits as the client sent them.</summary>
+    /// <summary>
+    /// The request's flags, exactly as the client sent them. <see cref="Changes"/> and <see cref="IsPrefix"/> are
+    /// decoded from this value.
+    /// </summary>
     public int What { get; }
 
-    /// <summary>Which changes.</summary>
+    /// <summary>The kinds of changes that the client wants reported.</summary>
     public CmapChanges Changes => (CmapChanges)What & CmapChanges.All;
 
-    /// <summary>Whether the name is a prefix.</summary>
+    /// <summary>Whether <see cref="Name"/> is a prefix of keys rather than one exact key.</summary>
     public bool IsPrefix => (What & CmapLayout.Tracking.PrefixBit) != 0;
 
-    /// <summary>Whether at least one of the known bits is set, and no other bit.</summary>
+    /// <summary>
+    /// Whether the request's flags are valid, which means that at least one known bit and no unknown bit is set in
+    /// <see cref="What"/>.
+    /// </summary>
     public bool IsValid => What is > 0 and < 16;
 
-    /// <summary>The client's number, which comes with each event.</summary>
+    /// <summary>A value chosen by the client, which corosync includes in each event of this subscription.</summary>
     public ulong Tag { get; }
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -537,8 +622,11 @@ public readonly record struct ReceivedCmapTrackAdd
     }
 }
 
-/// <summary>Ends the events of a tracker: cmap_track_delete(3). The answer has the tracker's tag.</summary>
-/// <param name="Handle">The tracker, as <see cref="CmapTrackAddRequest"/> was answered.</param>
+/// <summary>
+/// A request that cancels a subscription to changes of cmap keys. It corresponds to cmap_track_delete(3). The response
+/// contains the tag that the client chose for the subscription.
+/// </summary>
+/// <param name="Handle">The subscription's handle, from the response to <see cref="CmapTrackAddRequest"/>.</param>
 /// <remarks>Source: protocol-docs/cmap.md, "TRACK_DELETE".</remarks>
 public readonly record struct CmapTrackDeleteRequest(ulong Handle) : IWireRequest<CmapHandleResponse>
 {
@@ -560,17 +648,23 @@ public readonly record struct CmapTrackDeleteRequest(ulong Handle) : IWireReques
 }
 
 /// <summary>
-/// A number of 64 bits: the handle that answers <see cref="CmapIterInitRequest"/> and
-/// <see cref="CmapTrackAddRequest"/>, and the tag that answers <see cref="CmapTrackDeleteRequest"/>.
+/// A response of corosync's cmap service that contains one 64-bit value. For a <see cref="CmapIterInitRequest"/> or a
+/// <see cref="CmapTrackAddRequest"/>, the value is the handle of the new iterator or subscription. For a
+/// <see cref="CmapTrackDeleteRequest"/>, it is the tag of the cancelled subscription.
 /// </summary>
-/// <param name="Id">The id of the answer, or <see cref="StatusResponse.RefusalId"/> with an error.</param>
-/// <param name="Error">The result.</param>
-/// <param name="Handle">The number; 0 with an error.</param>
+/// <param name="Id">
+/// The id in the response's header. If corosync refused the request, it can be <see cref="StatusResponse.RefusalId"/>.
+/// </param>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="Handle">
+/// The handle of the new iterator or subscription, or the tag of the cancelled subscription. It is 0 if the request
+/// failed.
+/// </param>
 /// <remarks>Source: protocol-docs/cmap.md, "Handles".</remarks>
 public readonly record struct CmapHandleResponse(int Id, CorosyncError Error, ulong Handle = 0)
     : IWireResponse<CmapHandleResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<CmapHandleResponse>.MaxSize => Size;

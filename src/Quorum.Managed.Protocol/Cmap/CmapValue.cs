@@ -6,10 +6,15 @@ using System.Text;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>One value of cmap, with its type. Immutable.</summary>
+/// <summary>
+/// The value of a key of corosync's cmap service, together with its type. It can be a number, a string or binary data.
+/// </summary>
 /// <remarks>
-/// A number takes no memory of its own. Text and binary hold their bytes. Source: cmap_get(3),
-/// protocol-docs/cmap.md, "CMAP_GET response".
+/// <para>
+/// This struct is immutable. A number is stored without an allocation. A string or binary data is stored as a private
+/// copy of its bytes.
+/// </para>
+/// <para>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</para>
 /// </remarks>
 public readonly struct CmapValue : IEquatable<CmapValue>
 {
@@ -26,7 +31,10 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         _bytes = bytes;
     }
 
-    /// <summary>The type. A number that is not in the enum is kept; the value is bytes then.</summary>
+    /// <summary>
+    /// The type of the value. If corosync sends a type that has no name in the enum, the type is passed on unchanged
+    /// and the value is treated as binary data.
+    /// </summary>
     public CmapValueType Type { get; }
 
     private ReadOnlySpan<byte> Stored => _bytes;
@@ -37,23 +45,23 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     /// <inheritdoc cref="IEqualityOperators{TSelf, TOther, TResult}.op_Inequality"/>
     public static bool operator !=(CmapValue left, CmapValue right) => !left.Equals(right);
 
-    /// <summary>A value of type <see cref="CmapValueType.U32"/>.</summary>
-    /// <param name="value">The number.</param>
-    /// <returns>The value.</returns>
+    /// <summary>Creates a value of type <see cref="CmapValueType.U32"/>.</summary>
+    /// <param name="value">The number to store.</param>
+    /// <returns>The new value.</returns>
     public static CmapValue Of(uint value) =>
         FromBytes(CmapValueType.U32, MemoryMarshal.AsBytes(new ReadOnlySpan<uint>(in value)));
 
-    /// <summary>A value of type <see cref="CmapValueType.U64"/>.</summary>
-    /// <param name="value">The number.</param>
-    /// <returns>The value.</returns>
+    /// <summary>Creates a value of type <see cref="CmapValueType.U64"/>.</summary>
+    /// <param name="value">The number to store.</param>
+    /// <returns>The new value.</returns>
     public static CmapValue Of(ulong value) =>
         FromBytes(CmapValueType.U64, MemoryMarshal.AsBytes(new ReadOnlySpan<ulong>(in value)));
 
-    /// <summary>A value of type <see cref="CmapValueType.Text"/>.</summary>
-    /// <param name="value">The text, without a NUL.</param>
-    /// <returns>The value.</returns>
+    /// <summary>Creates a value of type <see cref="CmapValueType.Text"/>.</summary>
+    /// <param name="value">The string to store. It must not contain a NUL character.</param>
+    /// <returns>The new value.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="value"/> is null.</exception>
-    /// <exception cref="ArgumentException">The text has a NUL.</exception>
+    /// <exception cref="ArgumentException"><paramref name="value"/> contains a NUL character.</exception>
     public static CmapValue Of(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
@@ -62,14 +70,16 @@ public readonly struct CmapValue : IEquatable<CmapValue>
             : new CmapValue(CmapValueType.Text, 0, Encoding.UTF8.GetBytes(value));
     }
 
-    /// <summary>A value of any type from the bytes that carry it.</summary>
-    /// <param name="type">The type.</param>
+    /// <summary>Creates a value of the specified type from its raw bytes.</summary>
+    /// <param name="type">The type of the value.</param>
     /// <param name="bytes">
-    /// A number in native byte order, with exactly its size; text in UTF-8, of which a NUL and what follows it are left
-    /// out; or any bytes.
+    /// The bytes to copy. A number must be in native byte order, and have exactly the size of its type. A string is in
+    /// UTF-8, and ends at the first NUL byte if there is one. For other types, any bytes are allowed.
     /// </param>
-    /// <returns>The value.</returns>
-    /// <exception cref="ArgumentException">The number of bytes is wrong for the type.</exception>
+    /// <returns>The new value.</returns>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="type"/> is a numeric type, and <paramref name="bytes"/> does not have its size.
+    /// </exception>
     public static CmapValue FromBytes(CmapValueType type, ReadOnlySpan<byte> bytes)
     {
         int size = SizeOf(type);
@@ -85,10 +95,11 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         return new CmapValue(type, 0, (nul < 0 ? bytes : bytes[..nul]).ToArray());
     }
 
-    /// <summary>The value as a number, if it is an integer from 0 up.</summary>
-    /// <param name="value">The number.</param>
+    /// <summary>Tries to get the value as an unsigned 64-bit integer.</summary>
+    /// <param name="value">Receives the number. Use it only if the method returns <see langword="true"/>.</param>
     /// <returns>
-    /// <see langword="false"/> for a negative number, a floating-point number, text, bytes and an unknown type.
+    /// <see langword="true"/> if the value is an integer of any size and is not negative. <see langword="false"/> for a
+    /// negative integer, and for any other type, including floating-point numbers.
     /// </returns>
     public bool TryGetUInt64(out ulong value)
     {
@@ -97,11 +108,11 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         return IsInteger(Type) && (number >= 0 || Type == CmapValueType.U64);
     }
 
-    /// <summary>The value as a number, if it is an integer that fits.</summary>
-    /// <param name="value">The number.</param>
+    /// <summary>Tries to get the value as a signed 64-bit integer.</summary>
+    /// <param name="value">Receives the number. Use it only if the method returns <see langword="true"/>.</param>
     /// <returns>
-    /// <see langword="false"/> for a number above <see cref="long.MaxValue"/>, a floating-point number, text, bytes and
-    /// an unknown type.
+    /// <see langword="true"/> if the value is an integer of any size that does not exceed <see cref="long.MaxValue"/>.
+    /// <see langword="false"/> for a larger integer, and for any other type, including floating-point numbers.
     /// </returns>
     public bool TryGetInt64(out long value)
     {
@@ -109,28 +120,37 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         return IsInteger(Type) && (value >= 0 || Type != CmapValueType.U64);
     }
 
-    /// <summary>The value as a number, if it is a floating-point number of either size.</summary>
-    /// <param name="value">The number.</param>
-    /// <returns><see langword="false"/> for every other type, including integers.</returns>
+    /// <summary>Tries to get the value as a floating-point number.</summary>
+    /// <param name="value">Receives the number. Use it only if the method returns <see langword="true"/>.</param>
+    /// <returns>
+    /// <see langword="true"/> if the value is a 32-bit or 64-bit floating-point number. <see langword="false"/> for any
+    /// other type, including integers.
+    /// </returns>
     public bool TryGetDouble(out double value)
     {
         value = Type == CmapValueType.F32 ? Number<float>() : Number<double>();
         return Type is CmapValueType.F32 or CmapValueType.F64;
     }
 
-    /// <summary>The value as text, if it is text.</summary>
+    /// <summary>Tries to get the value as a string.</summary>
     /// <param name="value">
-    /// The text, without its NUL. Bytes that are not UTF-8 appear as U+FFFD; <see cref="ToBytes"/> has them.
+    /// Receives the string, without its terminating NUL. Bytes that are not valid UTF-8 are replaced with U+FFFD. Use
+    /// <see cref="ToBytes"/> to get the original bytes.
     /// </param>
-    /// <returns><see langword="false"/> for every other type.</returns>
+    /// <returns>
+    /// <see langword="true"/> if the value's type is <see cref="CmapValueType.Text"/>, and otherwise
+    /// <see langword="false"/>.
+    /// </returns>
     public bool TryGetText([NotNullWhen(true)] out string? value)
     {
         value = Type == CmapValueType.Text ? Encoding.UTF8.GetString(Stored) : null;
         return value is not null;
     }
 
-    /// <summary>The bytes of the value, whatever its type.</summary>
-    /// <returns>A copy: a number in native byte order, text without its NUL, or the bytes.</returns>
+    /// <summary>Copies the raw bytes of the value to a new array, whatever the value's type.</summary>
+    /// <returns>
+    /// The bytes of the value. A number is in native byte order, and a string does not include its terminating NUL.
+    /// </returns>
     public byte[] ToBytes()
     {
         byte[] bytes = new byte[_bytes?.Length ?? SizeOf(Type)];
@@ -155,8 +175,8 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         return hash.ToHashCode();
     }
 
-    /// <summary>The value as text for people.</summary>
-    /// <returns>A number in digits, text as it is, bytes in hexadecimal digits.</returns>
+    /// <summary>Formats the value for display.</summary>
+    /// <returns>A number in decimal, a string unchanged, or binary data in hexadecimal.</returns>
     public override string ToString() => Type switch
     {
         CmapValueType.U64 => Number<ulong>().ToString(CultureInfo.InvariantCulture),
@@ -210,72 +230,89 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     };
 }
 
-/// <summary>
-/// The type of a cmap value, as corosync/cmap.h numbers them. A daemon can send other numbers; they are kept.
-/// </summary>
-/// <remarks>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</remarks>
+/// <summary>The type of a value of corosync's cmap service. The numeric values are those of corosync/cmap.h.</summary>
+/// <remarks>
+/// <para>If corosync sends a value that has no name in this enum, the value is passed on unchanged.</para>
+/// <para>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</para>
+/// </remarks>
 public enum CmapValueType
 {
-    /// <summary>Not set: no type.</summary>
+    /// <summary>There is no value, so there is no type.</summary>
     None = 0,
 
-    /// <summary>A signed integer of one byte.</summary>
+    /// <summary>A signed 8-bit integer.</summary>
     I8 = 1,
 
-    /// <summary>An unsigned integer of one byte.</summary>
+    /// <summary>An unsigned 8-bit integer.</summary>
     U8 = 2,
 
-    /// <summary>A signed integer of two bytes.</summary>
+    /// <summary>A signed 16-bit integer.</summary>
     I16 = 3,
 
-    /// <summary>An unsigned integer of two bytes.</summary>
+    /// <summary>An unsigned 16-bit integer.</summary>
     U16 = 4,
 
-    /// <summary>A signed integer of four bytes.</summary>
+    /// <summary>A signed 32-bit integer.</summary>
     I32 = 5,
 
-    /// <summary>An unsigned integer of four bytes.</summary>
+    /// <summary>An unsigned 32-bit integer.</summary>
     U32 = 6,
 
-    /// <summary>A signed integer of eight bytes.</summary>
+    /// <summary>A signed 64-bit integer.</summary>
     I64 = 7,
 
-    /// <summary>An unsigned integer of eight bytes.</summary>
+    /// <summary>An unsigned 64-bit integer.</summary>
     U64 = 8,
 
-    /// <summary>A floating-point number of four bytes.</summary>
+    /// <summary>A 32-bit floating-point number.</summary>
     F32 = 9,
 
-    /// <summary>A floating-point number of eight bytes.</summary>
+    /// <summary>A 64-bit floating-point number.</summary>
     F64 = 10,
 
-    /// <summary>Text. On the wire it ends with a NUL, which is not part of it.</summary>
+    /// <summary>A string. In a message it ends with a NUL byte, which is not part of the value.</summary>
     Text = 11,
 
-    /// <summary>Bytes.</summary>
+    /// <summary>Binary data.</summary>
     Binary = 12,
 }
 
-/// <summary>A key of cmap, as it appears in cmap's list of keys.</summary>
-/// <param name="Name">The key.</param>
-/// <param name="Type">The type of its value.</param>
+/// <summary>
+/// One entry in a listing of the keys of corosync's cmap service. It has the key's name, and the type and length of its
+/// value.
+/// </summary>
+/// <param name="Name">The name of the key.</param>
+/// <param name="Type">The type of the key's value.</param>
 /// <param name="Length">
-/// The length of its value in bytes. For a text this includes the NUL, if the text was stored with one. In the
-/// statistics map it is 0 for texts.
+/// The length of the key's value in bytes. For a string, this includes the terminating NUL if the string was stored
+/// with one. In the statistics map, the length of a string is reported as 0.
 /// </param>
 /// <remarks>Source: cmap_iter_next(3), protocol-docs/cmap.md, "ITER_NEXT".</remarks>
 public readonly record struct CmapKey(string Name, CmapValueType Type, ulong Length);
 
-/// <summary>Which of cmap's maps is read. The names are this library's: the wire has 0 and 1.</summary>
-/// <remarks>Source: cmap_initialize_map(3), protocol-docs/cmap.md, "SET_CURRENT_MAP".</remarks>
+/// <summary>
+/// Selects which set of keys a connection to corosync's cmap service reads, either the configuration or the statistics.
+/// </summary>
+/// <remarks>
+/// <para>
+/// The numeric values of this enum differ from those in the protocol, which uses 0 for the configuration and 1 for the
+/// statistics.
+/// </para>
+/// <para>Source: cmap_initialize_map(3), protocol-docs/cmap.md, "SET_CURRENT_MAP".</para>
+/// </remarks>
 public enum CmapMap
 {
-    /// <summary>Not set: no map.</summary>
+    /// <summary>No map is selected.</summary>
     None = 0,
 
-    /// <summary>The configuration and the daemon's own state (CMAP_MAP_ICMAP). Every connection begins there.</summary>
+    /// <summary>
+    /// The map with corosync's configuration and runtime state (CMAP_MAP_ICMAP). Every new connection has this map
+    /// selected.
+    /// </summary>
     Configuration = 1,
 
-    /// <summary>Counters and measurements (CMAP_MAP_STATS). It exists since corosync 3.0.</summary>
+    /// <summary>
+    /// The map with corosync's counters and measurements (CMAP_MAP_STATS). It requires corosync 3.0 or newer.
+    /// </summary>
     Statistics = 2,
 }

@@ -2,21 +2,31 @@ using Quorum.Managed.Protocol.Cpg;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The members of the joined group changed: what cpg's configuration change callback gets.</summary>
+/// <summary>
+/// An event that reports that processes have joined or left the connection's group. It corresponds to the configuration
+/// change callback of corosync's cpg service.
+/// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Rely on the list of members. The other two lists only say why it
-/// changed. Source: cpg_initialize(3), protocol-docs/cpg.md, "CONFCHG".
+/// <para>
+/// Rely on <see cref="Members"/> to know who is in the group. <see cref="Joined"/> and <see cref="Left"/> only explain
+/// why that list changed.
+/// </para>
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: cpg_initialize(3), protocol-docs/cpg.md, "CONFCHG".</para>
 /// </remarks>
 public readonly ref struct CpgChangedEvent : IWireEvent<CpgChangedEvent>
 {
     private const int Most = WireLimits.LargestCpgEventSize / CpgLayout.Member.Size;
 
-    /// <summary>Creates one to write.</summary>
-    /// <param name="group">The group's name, at most 128 bytes; not copied.</param>
-    /// <param name="members">The members from now on; not copied.</param>
-    /// <param name="left">Who left, with the reason; not copied.</param>
-    /// <param name="joined">Who joined, with the reason; not copied.</param>
-    /// <exception cref="ArgumentException">The name is too long.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="group">The group's name, at most 128 bytes. The span is not copied.</param>
+    /// <param name="members">The group's members after the change. The span is not copied.</param>
+    /// <param name="left">The processes that left, each with its reason. The span is not copied.</param>
+    /// <param name="joined">The processes that joined, each with its reason. The span is not copied.</param>
+    /// <exception cref="ArgumentException"><paramref name="group"/> is longer than 128 bytes.</exception>
     public CpgChangedEvent(
         ReadOnlySpan<byte> group,
         ReadOnlySpan<CpgMember> members,
@@ -32,22 +42,22 @@ public readonly ref struct CpgChangedEvent : IWireEvent<CpgChangedEvent>
     /// <inheritdoc/>
     public static int Id => 4;
 
-    /// <summary>The group's name: UTF-8 by custom.</summary>
+    /// <summary>The group's name as raw bytes. By convention, it is encoded in UTF-8.</summary>
     public ReadOnlySpan<byte> Group { get; }
 
-    /// <summary>The members from now on, ordered by node and process.</summary>
+    /// <summary>The group's members after the change, ordered by node id and then by process id.</summary>
     public ReadOnlySpan<CpgMember> Members { get; }
 
-    /// <summary>The processes that left, in no particular order.</summary>
+    /// <summary>The processes that left the group, in no particular order.</summary>
     public ReadOnlySpan<CpgMember> Left { get; }
 
     /// <summary>
-    /// The processes that joined, in no particular order. The first event that a process gets has the process itself in
-    /// this list.
+    /// The processes that joined the group, in no particular order. In the first such event that a process receives
+    /// after joining, this list includes the process itself.
     /// </summary>
     public ReadOnlySpan<CpgMember> Joined { get; }
 
-    /// <summary>The bytes of a message with lists of these lengths.</summary>
+    /// <summary>Returns the size in bytes of an event whose three lists have the given numbers of processes.</summary>
     public static int SizeOf(int memberCount, int leftCount, int joinedCount) =>
         CpgLayout.Changed.Lists + (CpgLayout.Member.Size * (memberCount + leftCount + joinedCount));
 
@@ -82,18 +92,25 @@ public readonly ref struct CpgChangedEvent : IWireEvent<CpgChangedEvent>
     }
 }
 
-/// <summary>A message to the group, which may also come from this process: what cpg's deliver callback gets.</summary>
+/// <summary>
+/// An event that delivers a message that was sent to the connection's group. A process also receives its own messages.
+/// The event corresponds to the deliver callback of corosync's cpg service.
+/// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: cpg_initialize(3), protocol-docs/cpg.md, "DELIVER".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: cpg_initialize(3), protocol-docs/cpg.md, "DELIVER".</para>
 /// </remarks>
 public readonly ref struct CpgMessageEvent : IWireEvent<CpgMessageEvent>
 {
-    /// <summary>Creates one to write.</summary>
-    /// <param name="group">The group's name, at most 128 bytes; not copied.</param>
-    /// <param name="nodeId">The sender's node.</param>
-    /// <param name="processId">The number with which the sender joined.</param>
-    /// <param name="message">The message; not copied.</param>
-    /// <exception cref="ArgumentException">The name is too long.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="group">The group's name, at most 128 bytes. The span is not copied.</param>
+    /// <param name="nodeId">The id of the node on which the sender runs.</param>
+    /// <param name="processId">The process id that the sender specified when it joined the group.</param>
+    /// <param name="message">The content of the message. The span is not copied.</param>
+    /// <exception cref="ArgumentException"><paramref name="group"/> is longer than 128 bytes.</exception>
     public CpgMessageEvent(ReadOnlySpan<byte> group, NodeId nodeId, uint processId, ReadOnlySpan<byte> message)
     {
         Group = CpgGroups.Checked(group);
@@ -108,16 +125,18 @@ public readonly ref struct CpgMessageEvent : IWireEvent<CpgMessageEvent>
     /// <inheritdoc cref="CpgChangedEvent.Group"/>
     public ReadOnlySpan<byte> Group { get; }
 
-    /// <summary>The sender's node.</summary>
+    /// <summary>The id of the node on which the sender runs.</summary>
     public NodeId NodeId { get; }
 
-    /// <summary>The number with which the sender joined.</summary>
+    /// <summary>The process id that the sender specified when it joined the group.</summary>
     public uint ProcessId { get; }
 
-    /// <summary>The message. It may be empty.</summary>
+    /// <summary>The content of the group message. It may be empty.</summary>
     public ReadOnlySpan<byte> Message { get; }
 
-    /// <summary>The bytes of an event with a message of this length.</summary>
+    /// <summary>
+    /// Returns the size in bytes of an event that carries a group message of the given length in bytes.
+    /// </summary>
     public static int SizeOf(int length) => CpgLayout.Deliver.Message + length;
 
     /// <inheritdoc/>
@@ -145,23 +164,30 @@ public readonly ref struct CpgMessageEvent : IWireEvent<CpgMessageEvent>
 }
 
 /// <summary>
-/// A part of a long message to the group. Other events may arrive between two parts, including parts of other senders'
-/// messages.
+/// An event that delivers one fragment of a long message that was sent to the connection's group. Other events can
+/// arrive between two fragments, including fragments from other senders.
 /// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. The parts together may not be as long as the message should be, so
-/// check the length. Source: protocol-docs/cpg.md, "PARTIAL_DELIVER".
+/// <para>
+/// corosync does not check that the lengths of the fragments add up to <see cref="Total"/>, so check that when you
+/// reassemble the message.
+/// </para>
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: protocol-docs/cpg.md, "PARTIAL_DELIVER".</para>
 /// </remarks>
 public readonly ref struct CpgFragmentEvent : IWireEvent<CpgFragmentEvent>
 {
-    /// <summary>Creates one to write.</summary>
-    /// <param name="group">The group's name, at most 128 bytes; not copied.</param>
-    /// <param name="nodeId">The sender's node.</param>
-    /// <param name="processId">The number with which the sender joined.</param>
-    /// <param name="total">The bytes of the whole message.</param>
-    /// <param name="part">Which part it is.</param>
-    /// <param name="bytes">The part; not copied.</param>
-    /// <exception cref="ArgumentException">The name is too long.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="group">The group's name, at most 128 bytes. The span is not copied.</param>
+    /// <param name="nodeId">The id of the node on which the sender runs.</param>
+    /// <param name="processId">The process id that the sender specified when it joined the group.</param>
+    /// <param name="total">The size of the whole message in bytes.</param>
+    /// <param name="part">Whether this is the first, a middle or the last fragment.</param>
+    /// <param name="bytes">The content of the fragment. The span is not copied.</param>
+    /// <exception cref="ArgumentException"><paramref name="group"/> is longer than 128 bytes.</exception>
     public CpgFragmentEvent(
         ReadOnlySpan<byte> group,
         NodeId nodeId,
@@ -190,16 +216,21 @@ public readonly ref struct CpgFragmentEvent : IWireEvent<CpgFragmentEvent>
     /// <inheritdoc cref="CpgMessageEvent.ProcessId"/>
     public uint ProcessId { get; }
 
-    /// <summary>The bytes of the whole message, as its sender says.</summary>
+    /// <summary>
+    /// The size in bytes of the whole message that this fragment belongs to, as stated by the sender.
+    /// </summary>
     public uint Total { get; }
 
-    /// <summary>Which part it is; values that are not in the enum are kept.</summary>
+    /// <summary>
+    /// Whether this is the first, a middle or the last fragment of the message. A value that has no name in the enum is
+    /// passed on unchanged.
+    /// </summary>
     public CpgFragmentPart Part { get; }
 
-    /// <summary>The part.</summary>
+    /// <summary>The content of this fragment of the message.</summary>
     public ReadOnlySpan<byte> Bytes { get; }
 
-    /// <summary>The bytes of an event with a part of this length.</summary>
+    /// <summary>Returns the size in bytes of an event that carries a fragment of the given length in bytes.</summary>
     public static int SizeOf(int length) => CpgLayout.DeliverFragment.Bytes + length;
 
     /// <inheritdoc/>
@@ -232,19 +263,25 @@ public readonly ref struct CpgFragmentEvent : IWireEvent<CpgFragmentEvent>
 }
 
 /// <summary>
-/// The nodes of the ring changed: what cpg's totem callback gets. Every connection to cpg gets it, even one that has
-/// not joined a group.
+/// An event that reports which nodes are members of the cluster. It corresponds to the totem callback of corosync's cpg
+/// service. Every connection to that service receives it when the membership changes, even if the connection has not
+/// joined a group.
 /// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: cpg_model_initialize(3), protocol-docs/cpg.md,
-/// "TOTEM_CONFCHG".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: cpg_model_initialize(3), protocol-docs/cpg.md, "TOTEM_CONFCHG".</para>
 /// </remarks>
 public readonly ref struct CpgRingEvent : IWireEvent<CpgRingEvent>
 {
-    /// <summary>Creates one to write.</summary>
-    /// <param name="ringId">The ring.</param>
-    /// <param name="members">The nodes in the ring; not copied.</param>
-    /// <exception cref="ArgumentException">More than <see cref="WireLimits.MaxNodes"/> nodes.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="ringId">The id of the membership, which is the set of nodes that can reach each other.</param>
+    /// <param name="members">The nodes in the membership. The span is not copied.</param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="members"/> has more than <see cref="WireLimits.MaxNodes"/> nodes.
+    /// </exception>
     public CpgRingEvent(RingId ringId, ReadOnlySpan<NodeId> members)
     {
         Throw.IfTooLong(members.Length, nameof(members));
@@ -255,13 +292,13 @@ public readonly ref struct CpgRingEvent : IWireEvent<CpgRingEvent>
     /// <inheritdoc/>
     public static int Id => 13;
 
-    /// <summary>The ring.</summary>
+    /// <summary>The id of the membership, which is the set of nodes that can reach each other.</summary>
     public RingId RingId { get; }
 
-    /// <summary>The nodes in the ring.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public ReadOnlySpan<NodeId> Members { get; }
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>Returns the size in bytes of an event that lists the given number of nodes.</summary>
     public static int SizeOf(int memberCount) => CpgLayout.Ring.EmptySize + (NodeId.Size * memberCount);
 
     /// <inheritdoc/>

@@ -3,21 +3,23 @@ using Quorum.Managed.Protocol.Cpg;
 
 namespace Quorum.Managed.Protocol;
 
-/// <summary>A process in a group, or one that left it.</summary>
-/// <param name="NodeId">The node that it runs on.</param>
+/// <summary>Identifies a process that is or was a member of a group of corosync's cpg service.</summary>
+/// <param name="NodeId">The id of the node on which the process runs.</param>
 /// <param name="ProcessId">
-/// The number with which it joined, by convention the pid. Two members on one node never have the same number.
+/// The process id that the process specified when it joined the group. By convention, it is the operating system's pid.
+/// Two members of a group on the same node never have the same process id.
 /// </param>
 /// <param name="Reason">
-/// Why the process joined or left, in a list of processes that did. <see cref="CpgReason.None"/> in a list of members.
+/// The reason why the process joined or left the group. It is set only in the lists of processes that joined or left.
+/// In a list of current members, it is <see cref="CpgReason.None"/>.
 /// </param>
 /// <remarks>
 /// <para>
-/// Two values are equal if node and process are equal, whatever the reason. So a member can be found in the list of
-/// processes that left.
+/// Two values are equal if they have the same node id and process id, regardless of <see cref="Reason"/>. So you can
+/// search for a member in a list of processes that left.
 /// </para>
-/// <para>The layout is that of the wire. Source: cpg_initialize(3) (<c>struct cpg_address</c>), protocol-docs/cpg.md,
-/// "Members".</para>
+/// <para>In memory, this struct has the same layout as in a message.</para>
+/// <para>Source: cpg_initialize(3) (<c>struct cpg_address</c>), protocol-docs/cpg.md, "Members".</para>
 /// </remarks>
 [StructLayout(LayoutKind.Explicit, Size = CpgLayout.Member.Size)]
 public readonly record struct CpgMember(
@@ -25,55 +27,71 @@ public readonly record struct CpgMember(
     [field: FieldOffset(CpgLayout.Member.Process)] uint ProcessId,
     [field: FieldOffset(CpgLayout.Member.Reason)] CpgReason Reason = CpgReason.None)
 {
-    /// <summary>Whether it is the same process.</summary>
-    /// <param name="other">Another one.</param>
-    /// <returns><see langword="true"/> when node and process are equal.</returns>
+    /// <summary>
+    /// Determines whether this value and another one identify the same process. <see cref="Reason"/> is ignored.
+    /// </summary>
+    /// <param name="other">The value to compare with.</param>
+    /// <returns><see langword="true"/> if both the node ids and the process ids are equal.</returns>
     public bool Equals(CpgMember other) => NodeId == other.NodeId && ProcessId == other.ProcessId;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(NodeId, ProcessId);
 }
 
-/// <summary>Why a process joined or left a group. A daemon can send other numbers; they are kept.</summary>
-/// <remarks>Source: cpg_initialize(3) (<c>cpg_reason_t</c>), protocol-docs/cpg.md, "Members".</remarks>
+/// <summary>The reason why a process joined or left a group.</summary>
+/// <remarks>
+/// <para>If corosync sends a value that has no name in this enum, the value is passed on unchanged.</para>
+/// <para>Source: cpg_initialize(3) (<c>cpg_reason_t</c>), protocol-docs/cpg.md, "Members".</para>
+/// </remarks>
 public enum CpgReason
 {
-    /// <summary>Not set (CPG_REASON_UNDEFINED).</summary>
+    /// <summary>No reason is given, as in a list of current members (CPG_REASON_UNDEFINED).</summary>
     None = 0,
 
-    /// <summary>The process joined (CPG_REASON_JOIN).</summary>
+    /// <summary>The process joined the group (CPG_REASON_JOIN).</summary>
     Join = 1,
 
-    /// <summary>The process left (CPG_REASON_LEAVE).</summary>
+    /// <summary>The process left the group voluntarily (CPG_REASON_LEAVE).</summary>
     Leave = 2,
 
     /// <summary>
-    /// Its node left the ring (CPG_REASON_NODEDOWN). The process may be alive: on the other side of a partition.
+    /// The process's node dropped out of the cluster's membership (CPG_REASON_NODEDOWN). The process may still be
+    /// running on the other side of a network partition.
     /// </summary>
     NodeDown = 3,
 
-    /// <summary>Its node joined the ring, and the process was in the group before (CPG_REASON_NODEUP).</summary>
+    /// <summary>
+    /// The process's node joined the cluster's membership, and the process was already in the group on that node
+    /// (CPG_REASON_NODEUP). This happens when a network partition heals.
+    /// </summary>
     NodeUp = 4,
 
     /// <summary>
-    /// The process closed its connection without leaving, or ended (CPG_REASON_PROCDOWN). It may be alive.
+    /// The process's connection to corosync ended before the process had left the group (CPG_REASON_PROCDOWN). The
+    /// process may have exited, but it may also still be running. This reason is also reported if corosync on the
+    /// process's node shuts down cleanly.
     /// </summary>
     ProcessDown = 5,
 }
 
-/// <summary>Which part of a long message a fragment is, with the wire's values.</summary>
+/// <summary>
+/// The position of a fragment within a long group message. The numeric values are those of the protocol.
+/// </summary>
 /// <remarks>Source: protocol-docs/cpg.md, "PARTIAL_MCAST".</remarks>
 public enum CpgFragmentPart
 {
-    /// <summary>Not set: no value of the wire.</summary>
+    /// <summary>The value is not set. The protocol does not use this value.</summary>
     None = 0,
 
-    /// <summary>The beginning. If the same sender had begun another message before, that message is dropped.</summary>
+    /// <summary>
+    /// The first fragment of a message. If an earlier message from the same sender is still incomplete, that message is
+    /// discarded.
+    /// </summary>
     First = 1,
 
-    /// <summary>Neither the beginning nor the end.</summary>
+    /// <summary>A fragment between the first and the last one.</summary>
     Middle = 2,
 
-    /// <summary>The end. A message has at least two fragments.</summary>
+    /// <summary>The last fragment of a message. A fragmented message always has at least two fragments.</summary>
     Last = 3,
 }

@@ -4,27 +4,33 @@ using System.Text.Unicode;
 
 namespace Quorum.Managed.Protocol.Cpg;
 
-/// <summary>
-/// Joins a group: cpg_join(3). A connection can join only once, and cannot join any group again after it has left. The
-/// answer comes at once, but the process is a member only when a <see cref="CpgChangedEvent"/> lists it among the
-/// processes that joined.
-/// </summary>
-/// <remarks>Source: protocol-docs/cpg.md, "JOIN".</remarks>
+/// <summary>A request to join a group of corosync's cpg service. It corresponds to cpg_join(3).</summary>
+/// <remarks>
+/// <para>
+/// The response arrives immediately, but the process is not a member until a <see cref="CpgChangedEvent"/> lists it
+/// among the processes that joined.
+/// </para>
+/// <para>A connection can join only once. After it has left its group, it cannot join any group again.</para>
+/// <para>Source: protocol-docs/cpg.md, "JOIN".</para>
+/// </remarks>
 public readonly record struct CpgJoinRequest : IWireRequest<StatusResponse>
 {
-    /// <summary>Creates the request.</summary>
+    /// <summary>Creates a request to join the specified group.</summary>
     /// <param name="group">
-    /// The group's name: 1 to 127 bytes in UTF-8. It has no NUL, but one may follow it, as pacemaker's names have: then
-    /// it is another group. Do not use both names in one cluster.
+    /// The group's name. It must be 1 to 127 bytes long in UTF-8, and must not contain a NUL character. One extra NUL
+    /// at the end is allowed, because Pacemaker's group names have one. The names with and without that NUL are
+    /// different groups, and you must not use both in one cluster.
     /// </param>
     /// <param name="processId">
-    /// A number that no other member of this node has. The pid is the custom. Processes in containers can have the same
-    /// pid: take a random number there.
+    /// An id that no other member of the group has on this node. By convention, it is the pid. In a container, use a
+    /// random number, because processes in different containers can have the same pid.
     /// </param>
     /// <param name="tellRing">
-    /// Whether to send a <see cref="CpgRingEvent"/> with the current ring after the join.
+    /// Whether corosync should send a <see cref="CpgRingEvent"/> with the cluster's current membership after the join.
     /// </param>
-    /// <exception cref="ArgumentException">The name cannot be sent.</exception>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="group"/> is null, empty or too long, or has a NUL character anywhere but after the name.
+    /// </exception>
     public CpgJoinRequest(string group, uint processId, bool tellRing = false)
     {
         Group = CpgGroups.Checked(group, nameof(group));
@@ -41,13 +47,18 @@ public readonly record struct CpgJoinRequest : IWireRequest<StatusResponse>
     /// <inheritdoc/>
     public static int ResponseId => 0;
 
-    /// <summary>The group's name; null in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// The name of the group. It is null if the request was created with <c>default</c> instead of a constructor. Such
+    /// a request cannot be sent.
+    /// </summary>
     public string Group { get; }
 
-    /// <summary>The number that distinguishes the members on one node.</summary>
+    /// <summary>The id that distinguishes this process from other members of the group on the same node.</summary>
     public uint ProcessId { get; }
 
-    /// <summary>Whether to send the present ring.</summary>
+    /// <summary>
+    /// Whether corosync should send a <see cref="CpgRingEvent"/> with the cluster's current membership after the join.
+    /// </summary>
     public bool TellRing { get; }
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -70,15 +81,18 @@ public readonly record struct CpgJoinRequest : IWireRequest<StatusResponse>
     }
 }
 
-/// <summary>
-/// Leaves the group: cpg_leave(3). It is created from the join request, because with a different name or number the
-/// daemon answers "OK" but keeps the process as a member forever.
-/// </summary>
-/// <remarks>Source: protocol-docs/cpg.md, "LEAVE".</remarks>
+/// <summary>A request to leave the group that the connection has joined. It corresponds to cpg_leave(3).</summary>
+/// <remarks>
+/// <para>
+/// You create this request from the <see cref="CpgJoinRequest"/>, so that both have the same group name and process id.
+/// If they differed, corosync would report success but keep the process as a member forever.
+/// </para>
+/// <para>Source: protocol-docs/cpg.md, "LEAVE".</para>
+/// </remarks>
 public readonly record struct CpgLeaveRequest : IWireRequest<StatusResponse>
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="join">The join of the same connection.</param>
+    /// <summary>Creates a request to leave the group that was joined with the specified request.</summary>
+    /// <param name="join">The request with which this connection joined the group.</param>
     public CpgLeaveRequest(CpgJoinRequest join)
         : this(join.Group, join.ProcessId)
     {
@@ -123,17 +137,27 @@ public readonly record struct CpgLeaveRequest : IWireRequest<StatusResponse>
 }
 
 /// <summary>
-/// Sends a message to the joined group: cpg_mcast_joined(3). There is no answer. The daemon silently drops the message
-/// if the connection is not in a group, or if the daemon's queue is full.
+/// A request that sends a message to the group that the connection has joined. It corresponds to cpg_mcast_joined(3),
+/// and has no response. If the connection is not in a group, or if corosync's send queue is full, corosync drops the
+/// message without telling the client.
 /// </summary>
-/// <remarks>A view of the message. Source: protocol-docs/cpg.md, "MCAST", "When a client may send".</remarks>
+/// <remarks>
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: protocol-docs/cpg.md, "MCAST", "When a client may send".</para>
+/// </remarks>
 public readonly ref struct CpgMulticastRequest
 {
-    /// <summary>Creates the request.</summary>
+    /// <summary>Creates a request that sends the specified message to the group.</summary>
     /// <param name="message">
-    /// The message, at most <see cref="WireLimits.LargestCpgMessageSize"/> bytes; not copied. It may be empty.
+    /// The content of the message. It may be empty, and can have at most <see cref="WireLimits.LargestCpgMessageSize"/>
+    /// bytes. The span is not copied.
     /// </param>
-    /// <exception cref="ArgumentException">The message is too long: send it in fragments.</exception>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="message"/> is too long. Send it in fragments with <see cref="CpgFragmentRequest"/> instead.
+    /// </exception>
     public CpgMulticastRequest(ReadOnlySpan<byte> message)
     {
         CpgMessages.Check(message, nameof(message));
@@ -146,10 +170,12 @@ public readonly ref struct CpgMulticastRequest
     /// <inheritdoc cref="IWireRequest{TResponse}.Id"/>
     public static int Id => 2;
 
-    /// <summary>The message.</summary>
+    /// <summary>The content of the group message. It may be empty.</summary>
     public ReadOnlySpan<byte> Message { get; }
 
-    /// <summary>The bytes of a request with a message of this length.</summary>
+    /// <summary>
+    /// Returns the size in bytes of a request that carries a group message of the given length in bytes.
+    /// </summary>
     public static int SizeOf(int length) => CpgLayout.Multicast.Message + length;
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -160,7 +186,13 @@ public readonly ref struct CpgMulticastRequest
             CpgMessages.Read(reader, CpgLayout.Multicast.Length, CpgLayout.Multicast.Message));
     }
 
-    /// <inheritdoc cref="IWireRequest{TResponse}.WriteTo"/>
+    /// <summary>Writes the request to a buffer. Padding bytes are set to zero.</summary>
+    /// <param name="destination">
+    /// The buffer to write to. It must have at least as many bytes as <see cref="SizeOf"/> returns for the length of
+    /// <see cref="Message"/>.
+    /// </param>
+    /// <returns>The number of bytes written.</returns>
+    /// <exception cref="ArgumentException"><paramref name="destination"/> is too small.</exception>
     public int WriteTo(Span<byte> destination)
     {
         WireWriter writer = WireWriter.ForRequest(destination, Id, SizeOf(Message.Length));
@@ -172,20 +204,33 @@ public readonly ref struct CpgMulticastRequest
 }
 
 /// <summary>
-/// Sends a part of a message that is too long for one piece. A <see cref="StatusResponse"/> answers.
-/// <see cref="CorosyncError.Interrupt"/> means that the members have changed meanwhile: begin again with the first
-/// part.
+/// A request that sends one fragment of a group message that is too long for a <see cref="CpgMulticastRequest"/>.
+/// corosync answers each fragment with a <see cref="StatusResponse"/>.
 /// </summary>
-/// <remarks>A view of the part. Source: protocol-docs/cpg.md, "PARTIAL_MCAST".</remarks>
+/// <remarks>
+/// <para>
+/// If the response is <see cref="CorosyncError.Interrupt"/>, the group's members have changed since the first fragment
+/// was sent. In that case, send the message again from its first fragment.
+/// </para>
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: protocol-docs/cpg.md, "PARTIAL_MCAST".</para>
+/// </remarks>
 public readonly ref struct CpgFragmentRequest
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="total">The bytes of the whole message.</param>
-    /// <param name="part">Which part it is.</param>
+    /// <summary>Creates a request that sends one fragment of a long message to the group.</summary>
+    /// <param name="total">The size of the whole message in bytes.</param>
+    /// <param name="part">Whether this is the first, a middle or the last fragment.</param>
     /// <param name="bytes">
-    /// The part, at most <see cref="WireLimits.LargestCpgMessageSize"/> bytes and no more than the whole; not copied.
+    /// The content of the fragment. Its length must not exceed <see cref="WireLimits.LargestCpgMessageSize"/> or
+    /// <paramref name="total"/>. The span is not copied.
     /// </param>
-    /// <exception cref="ArgumentException">The part is too long, or is not one of the three kinds.</exception>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="bytes"/> is too long, or <paramref name="part"/> is not <c>First</c>, <c>Middle</c> or
+    /// <c>Last</c>.
+    /// </exception>
     public CpgFragmentRequest(uint total, CpgFragmentPart part, ReadOnlySpan<byte> bytes)
     {
         CpgMessages.Check(bytes, nameof(bytes));
@@ -208,16 +253,16 @@ public readonly ref struct CpgFragmentRequest
     /// <inheritdoc cref="IWireRequest{TResponse}.ResponseId"/>
     public static int ResponseId => 18;
 
-    /// <summary>The bytes of the whole message.</summary>
+    /// <summary>The size in bytes of the whole message that this fragment belongs to.</summary>
     public uint Total { get; }
 
-    /// <summary>Which part it is.</summary>
+    /// <summary>Whether this is the first, a middle or the last fragment of the message.</summary>
     public CpgFragmentPart Part { get; }
 
-    /// <summary>The part.</summary>
+    /// <summary>The content of this fragment of the message.</summary>
     public ReadOnlySpan<byte> Bytes { get; }
 
-    /// <summary>The bytes of a request with a part of this length.</summary>
+    /// <summary>Returns the size in bytes of a request that carries a fragment of the given length in bytes.</summary>
     public static int SizeOf(int length) => CpgLayout.Fragment.Bytes + length;
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -235,7 +280,13 @@ public readonly ref struct CpgFragmentRequest
         return new CpgFragmentRequest(total, (CpgFragmentPart)part, bytes);
     }
 
-    /// <inheritdoc cref="IWireRequest{TResponse}.WriteTo"/>
+    /// <summary>Writes the request to a buffer. Padding bytes are set to zero.</summary>
+    /// <param name="destination">
+    /// The buffer to write to. It must have at least as many bytes as <see cref="SizeOf"/> returns for the length of
+    /// <see cref="Bytes"/>.
+    /// </param>
+    /// <returns>The number of bytes written.</returns>
+    /// <exception cref="ArgumentException"><paramref name="destination"/> is too small.</exception>
     public int WriteTo(Span<byte> destination)
     {
         WireWriter writer = WireWriter.ForRequest(destination, Id, SizeOf(Bytes.Length));
@@ -248,13 +299,21 @@ public readonly ref struct CpgFragmentRequest
     }
 }
 
-/// <summary>Asks for the members of any group: cpg_membership_get(3).</summary>
+/// <summary>
+/// A request that asks corosync's cpg service for the members of a group. The connection does not need to have joined
+/// that group. The request corresponds to cpg_membership_get(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cpg.md, "MEMBERSHIP".</remarks>
 public readonly record struct CpgMembershipRequest : IWireRequest<CpgMembershipResponse>
 {
-    /// <summary>Creates the request.</summary>
-    /// <param name="group">The group's name, as <see cref="CpgJoinRequest"/> takes it.</param>
-    /// <exception cref="ArgumentException">The name cannot be sent.</exception>
+    /// <summary>Creates a request for the members of the specified group.</summary>
+    /// <param name="group">
+    /// The group's name. It must be 1 to 127 bytes long in UTF-8, and must not contain a NUL character. One extra NUL
+    /// at the end is allowed, and counts as part of the name.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="group"/> is null, empty or too long, or has a NUL character anywhere but after the name.
+    /// </exception>
     public CpgMembershipRequest(string group) => Group = CpgGroups.Checked(group, nameof(group));
 
     /// <inheritdoc/>
@@ -280,14 +339,16 @@ public readonly record struct CpgMembershipRequest : IWireRequest<CpgMembershipR
     public int WriteTo(Span<byte> destination) => CpgGroups.ForRequest(destination, Id, Size, Group).Length;
 }
 
-/// <summary>Answers <see cref="CpgMembershipRequest"/>.</summary>
-/// <param name="Error">The result.</param>
-/// <param name="Members">The members; an empty list if the group does not exist. Null with an error.</param>
+/// <summary>The response to a <see cref="CpgMembershipRequest"/>, with the members of a group.</summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="Members">
+/// The members of the group, or null if the request failed. The list is empty if the group does not exist.
+/// </param>
 /// <remarks>Source: protocol-docs/cpg.md, "MEMBERSHIP".</remarks>
 public readonly record struct CpgMembershipResponse(CorosyncError Error, IReadOnlyList<CpgMember>? Members = null)
     : IWireResponse<CpgMembershipResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => CpgLayout.Membership.Size;
 
     static int IWireResponse<CpgMembershipResponse>.MaxSize => Size;
@@ -329,7 +390,9 @@ public readonly record struct CpgMembershipResponse(CorosyncError Error, IReadOn
     }
 }
 
-/// <summary>Asks cpg for the local node's id: cpg_local_get(3).</summary>
+/// <summary>
+/// A request that asks corosync's cpg service for the id of the local node. It corresponds to cpg_local_get(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cpg.md, "LOCAL_GET".</remarks>
 public readonly record struct CpgLocalGetRequest : IWireRequest<CpgLocalGetResponse>
 {
@@ -350,14 +413,14 @@ public readonly record struct CpgLocalGetRequest : IWireRequest<CpgLocalGetRespo
     public int WriteTo(Span<byte> destination) => WireWriter.ForRequest(destination, Id, Size).Length;
 }
 
-/// <summary>Answers <see cref="CpgLocalGetRequest"/>.</summary>
-/// <param name="Error">The result.</param>
-/// <param name="NodeId">The local node; 0 with an error.</param>
+/// <summary>The response to a <see cref="CpgLocalGetRequest"/>, with the id of the local node.</summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="NodeId">The id of the local node, or 0 if the request failed.</param>
 /// <remarks>Source: protocol-docs/cpg.md, "LOCAL_GET".</remarks>
 public readonly record struct CpgLocalGetResponse(CorosyncError Error, NodeId NodeId = default)
     : IWireResponse<CpgLocalGetResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<CpgLocalGetResponse>.MaxSize => Size;
@@ -371,40 +434,53 @@ public readonly record struct CpgLocalGetResponse(CorosyncError Error, NodeId No
         WireWriter.NumberResponse(destination, CpgLocalGetRequest.ResponseId, Error, NodeId);
 }
 
-/// <summary>What an iterator over the groups of the cluster lists, with the wire's values.</summary>
+/// <summary>
+/// Specifies what an iterator over the cluster's process groups lists. The numeric values are those of the protocol.
+/// </summary>
 /// <remarks>Source: cpg_iteration_initialize(3), protocol-docs/cpg.md, "Listing groups".</remarks>
 public enum CpgIterationType
 {
-    /// <summary>Not set: no value of the wire.</summary>
+    /// <summary>The value is not set. The protocol does not use this value.</summary>
     None = 0,
 
-    /// <summary>The names of all groups (CPG_ITERATION_NAME_ONLY).</summary>
+    /// <summary>Lists the names of all groups (CPG_ITERATION_NAME_ONLY).</summary>
     Names = 1,
 
-    /// <summary>The members of one group (CPG_ITERATION_ONE_GROUP).</summary>
+    /// <summary>Lists the members of one group (CPG_ITERATION_ONE_GROUP).</summary>
     OneGroup = 2,
 
-    /// <summary>The members of all groups (CPG_ITERATION_ALL).</summary>
+    /// <summary>Lists the members of all groups (CPG_ITERATION_ALL).</summary>
     All = 3,
 }
 
-/// <summary>Begins to list groups or their members: cpg_iteration_initialize(3).</summary>
+/// <summary>
+/// A request that creates an iterator over the cluster's process groups or their members. It corresponds to
+/// cpg_iteration_initialize(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cpg.md, "Listing groups".</remarks>
 public readonly record struct CpgIterInitRequest : IWireRequest<CpgIterInitResponse>
 {
     private readonly string? _group;
 
-    /// <summary>Lists the members of one group.</summary>
-    /// <param name="group">The group's name, as <see cref="CpgJoinRequest"/> takes it.</param>
-    /// <exception cref="ArgumentException">The name cannot be sent.</exception>
+    /// <summary>Creates a request for an iterator over the members of one group.</summary>
+    /// <param name="group">
+    /// The group's name. It must be 1 to 127 bytes long in UTF-8, and must not contain a NUL character. One extra NUL
+    /// at the end is allowed, and counts as part of the name.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="group"/> is null, empty or too long, or has a NUL character anywhere but after the name.
+    /// </exception>
     public CpgIterInitRequest(string group)
     {
         _group = CpgGroups.Checked(group, nameof(group));
         Type = CpgIterationType.OneGroup;
     }
 
-    /// <summary>Lists all groups.</summary>
-    /// <param name="members">Whether to list their members too.</param>
+    /// <summary>Creates a request for an iterator over all groups.</summary>
+    /// <param name="members">
+    /// <see langword="true"/> to list the members of each group, or <see langword="false"/> to list only the groups'
+    /// names.
+    /// </param>
     public CpgIterInitRequest(bool members) => Type = members ? CpgIterationType.All : CpgIterationType.Names;
 
     /// <inheritdoc/>
@@ -416,10 +492,13 @@ public readonly record struct CpgIterInitRequest : IWireRequest<CpgIterInitRespo
     /// <inheritdoc/>
     public static int ResponseId => 9;
 
-    /// <summary>What to list; <see cref="CpgIterationType.None"/> in the default value, which cannot be sent.</summary>
+    /// <summary>
+    /// Specifies what the iterator lists. It is <see cref="CpgIterationType.None"/> if the request was created with
+    /// <c>default</c> instead of a constructor. Such a request cannot be sent.
+    /// </summary>
     public CpgIterationType Type { get; }
 
-    /// <summary>The one group's name; empty when all are listed.</summary>
+    /// <summary>The name of the group whose members are listed, or an empty string if all groups are listed.</summary>
     public string Group => _group ?? "";
 
     /// <inheritdoc cref="TrackStartRequest.Read"/>
@@ -450,14 +529,14 @@ public readonly record struct CpgIterInitRequest : IWireRequest<CpgIterInitRespo
     }
 }
 
-/// <summary>Answers <see cref="CpgIterInitRequest"/>.</summary>
-/// <param name="Error">The result.</param>
-/// <param name="Handle">The iterator; 0 with an error.</param>
+/// <summary>The response to a <see cref="CpgIterInitRequest"/>, with the handle of the new iterator.</summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="Handle">The handle of the new iterator, or 0 if the request failed.</param>
 /// <remarks>Source: protocol-docs/cpg.md, "Listing groups".</remarks>
 public readonly record struct CpgIterInitResponse(CorosyncError Error, ulong Handle = 0)
     : IWireResponse<CpgIterInitResponse>
 {
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<CpgIterInitResponse>.MaxSize => Size;
@@ -472,9 +551,10 @@ public readonly record struct CpgIterInitResponse(CorosyncError Error, ulong Han
 }
 
 /// <summary>
-/// Asks for the next entry of an iterator: cpg_iteration_next(3). After the end the same iterator begins again.
+/// A request for the next entry of an iterator over process groups. It corresponds to cpg_iteration_next(3). After
+/// corosync has reported the end of the list, another request starts again at the first entry.
 /// </summary>
-/// <param name="Handle">The iterator, as <see cref="CpgIterInitRequest"/> was answered.</param>
+/// <param name="Handle">The iterator's handle, from the response to <see cref="CpgIterInitRequest"/>.</param>
 /// <remarks>Source: protocol-docs/cpg.md, "Listing groups".</remarks>
 public readonly record struct CpgIterNextRequest(ulong Handle) : IWireRequest<CpgIterNextResponse>
 {
@@ -488,7 +568,9 @@ public readonly record struct CpgIterNextRequest(ulong Handle) : IWireRequest<Cp
     public static int ResponseId => 10;
 
     /// <summary>
-    /// One error is an ordinary answer: <see cref="CorosyncError.NoSections"/>, if there are no more entries.
+    /// Determines whether an error code is a normal outcome of this request rather than a failure. That is the case for
+    /// <see cref="CorosyncError.Ok"/>, and for <see cref="CorosyncError.NoSections"/>, which means that there are no
+    /// more entries.
     /// </summary>
     public static bool IsAnswer(CorosyncError error) => error is CorosyncError.Ok or CorosyncError.NoSections;
 
@@ -500,19 +582,25 @@ public readonly record struct CpgIterNextRequest(ulong Handle) : IWireRequest<Cp
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, Handle);
 }
 
-/// <summary>Answers <see cref="CpgIterNextRequest"/>.</summary>
+/// <summary>
+/// The response to a <see cref="CpgIterNextRequest"/>, with the iterator's next group or group member.
+/// </summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/>, or <see cref="CorosyncError.NoSections"/> at the end.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success, and
+/// <see cref="CorosyncError.NoSections"/> if there are no more entries.
 /// </param>
 /// <param name="Group">
-/// The group's name. Bytes that are not UTF-8 appear as U+FFFD. Null with an error.
+/// The group's name, or null if there are no more entries or the request failed. Bytes that are not valid UTF-8 are
+/// replaced with U+FFFD.
 /// </param>
-/// <param name="Member">A member; the default value if only names are listed.</param>
+/// <param name="Member">
+/// A member of the group, or <c>default</c> if the iterator lists only the names of groups.
+/// </param>
 /// <remarks>Source: protocol-docs/cpg.md, "Listing groups".</remarks>
 public readonly record struct CpgIterNextResponse(CorosyncError Error, string? Group = null, CpgMember Member = default)
     : IWireResponse<CpgIterNextResponse>
 {
-    /// <summary>Bytes of the message, also with an error.</summary>
+    /// <summary>The size of the message in bytes. It is the same if the request failed.</summary>
     public static int Size => CpgLayout.Iteration.NextResponseSize;
 
     static int IWireResponse<CpgIterNextResponse>.MaxSize => Size;
@@ -543,8 +631,10 @@ public readonly record struct CpgIterNextResponse(CorosyncError Error, string? G
     }
 }
 
-/// <summary>Ends an iterator: cpg_iteration_finalize(3).</summary>
-/// <param name="Handle">The iterator, as <see cref="CpgIterInitRequest"/> was answered.</param>
+/// <summary>
+/// A request that releases an iterator over process groups. It corresponds to cpg_iteration_finalize(3).
+/// </summary>
+/// <param name="Handle">The iterator's handle, from the response to <see cref="CpgIterInitRequest"/>.</param>
 /// <remarks>Source: protocol-docs/cpg.md, "Listing groups".</remarks>
 public readonly record struct CpgIterFinalizeRequest(ulong Handle) : IWireRequest<StatusResponse>
 {
@@ -565,7 +655,10 @@ public readonly record struct CpgIterFinalizeRequest(ulong Handle) : IWireReques
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, Handle);
 }
 
-/// <summary>Ends the events before the connection is closed: cpg_finalize(3).</summary>
+/// <summary>
+/// A request that prepares a cpg connection for closing. corosync removes the process from its group, and sends no more
+/// events. The request corresponds to cpg_finalize(3).
+/// </summary>
 /// <remarks>Source: protocol-docs/cpg.md, "FINALIZE".</remarks>
 public readonly record struct CpgFinalizeRequest : IWireRequest<StatusResponse>
 {

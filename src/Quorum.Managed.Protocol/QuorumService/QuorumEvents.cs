@@ -1,35 +1,50 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The ids of the quorum service's events.</summary>
+/// <summary>The message ids of the events that corosync's quorum service sends.</summary>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "Events".</remarks>
 public static class QuorumEventIds
 {
-    /// <summary>To connections of model V0: <see cref="QuorumChangedV0Event"/>.</summary>
+    /// <summary>
+    /// The id of <see cref="QuorumChangedV0Event"/>, which is sent to connections that use
+    /// <see cref="QuorumModel.V0"/>.
+    /// </summary>
     public const int QuorumChangedV0 = 3;
 
-    /// <summary>To connections of model V1: <see cref="QuorumChangedEvent"/>.</summary>
+    /// <summary>
+    /// The id of <see cref="QuorumChangedEvent"/>, which is sent to connections that use <see cref="QuorumModel.V1"/>.
+    /// </summary>
     public const int QuorumChanged = 6;
 
-    /// <summary>To connections of model V1: <see cref="NodeListChangedEvent"/>.</summary>
+    /// <summary>
+    /// The id of <see cref="NodeListChangedEvent"/>, which is sent to connections that use
+    /// <see cref="QuorumModel.V1"/>.
+    /// </summary>
     public const int NodeListChanged = 7;
 }
 
 /// <summary>
-/// The state of quorum, for connections of model V1: what quorum_model_initialize(3)'s quorum callback gets.
+/// An event that reports whether the local node is quorate. It is sent to connections that use
+/// <see cref="QuorumModel.V1"/>, and corresponds to the quorum callback of quorum_model_initialize(3).
 /// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: protocol-docs/quorum-messages.md, "V1 quorum notification".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: protocol-docs/quorum-messages.md, "V1 quorum notification".</para>
 /// </remarks>
 public readonly ref struct QuorumChangedEvent : IWireEvent<QuorumChangedEvent>
 {
     /// <inheritdoc/>
     public static int Id => QuorumEventIds.QuorumChanged;
 
-    /// <summary>Creates one to write.</summary>
-    /// <param name="quorate">Whether the node is in a quorate partition.</param>
-    /// <param name="ringId">The ring.</param>
-    /// <param name="members">The nodes in the ring; not copied.</param>
-    /// <exception cref="ArgumentException">More than <see cref="WireLimits.MaxNodes"/> nodes.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="quorate">Whether the local node is quorate.</param>
+    /// <param name="ringId">The id of the membership, which is the set of nodes that can reach each other.</param>
+    /// <param name="members">The nodes in the membership. The span is not copied.</param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="members"/> has more than <see cref="WireLimits.MaxNodes"/> nodes.
+    /// </exception>
     public QuorumChangedEvent(bool quorate, RingId ringId, ReadOnlySpan<NodeId> members)
     {
         Throw.IfTooLong(members.Length, nameof(members));
@@ -38,16 +53,16 @@ public readonly ref struct QuorumChangedEvent : IWireEvent<QuorumChangedEvent>
         Members = members;
     }
 
-    /// <summary>Whether the node is in a quorate partition.</summary>
+    /// <summary>Whether the local node is quorate.</summary>
     public bool Quorate { get; }
 
-    /// <summary>The ring.</summary>
+    /// <summary>The id of the membership, which is the set of nodes that can reach each other.</summary>
     public RingId RingId { get; }
 
-    /// <summary>The nodes in the ring.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public ReadOnlySpan<NodeId> Members { get; }
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>Returns the size in bytes of an event that lists the given number of nodes.</summary>
     public static int SizeOf(int memberCount) => QuorumLayout.V1.EmptySize + (NodeId.Size * memberCount);
 
     /// <inheritdoc/>
@@ -74,23 +89,34 @@ public readonly ref struct QuorumChangedEvent : IWireEvent<QuorumChangedEvent>
 }
 
 /// <summary>
-/// A change of membership, for connections of model V1: what quorum_model_initialize(3)'s node list callback gets.
+/// An event that reports which nodes are members of the cluster, and which have joined or left. It is sent to
+/// connections that use <see cref="QuorumModel.V1"/>, and corresponds to the node list callback of
+/// quorum_model_initialize(3).
 /// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. A node that restarted before its loss was noticed is in both
-/// <see cref="Joined"/> and <see cref="Left"/>. Source: protocol-docs/quorum-messages.md, "V1 node list notification".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>
+/// If a node restarted before the others noticed that it was gone, it appears in both <see cref="Joined"/> and
+/// <see cref="Left"/>.
+/// </para>
+/// <para>Source: protocol-docs/quorum-messages.md, "V1 node list notification".</para>
 /// </remarks>
 public readonly ref struct NodeListChangedEvent : IWireEvent<NodeListChangedEvent>
 {
     /// <inheritdoc/>
     public static int Id => QuorumEventIds.NodeListChanged;
 
-    /// <summary>Creates one to write.</summary>
-    /// <param name="ringId">The ring.</param>
-    /// <param name="members">The nodes in the ring; not copied.</param>
-    /// <param name="joined">The nodes that were not in the ring before; not copied.</param>
-    /// <param name="left">The nodes that left the ring; not copied.</param>
-    /// <exception cref="ArgumentException">More than <see cref="WireLimits.MaxNodes"/> nodes in a list.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="ringId">The id of the membership, which is the set of nodes that can reach each other.</param>
+    /// <param name="members">The nodes in the membership. The span is not copied.</param>
+    /// <param name="joined">The nodes that joined since the previous membership. The span is not copied.</param>
+    /// <param name="left">The nodes that left since the previous membership. The span is not copied.</param>
+    /// <exception cref="ArgumentException">
+    /// One of the lists has more than <see cref="WireLimits.MaxNodes"/> nodes.
+    /// </exception>
     public NodeListChangedEvent(
         RingId ringId, ReadOnlySpan<NodeId> members, ReadOnlySpan<NodeId> joined, ReadOnlySpan<NodeId> left)
     {
@@ -103,19 +129,25 @@ public readonly ref struct NodeListChangedEvent : IWireEvent<NodeListChangedEven
         Left = left;
     }
 
-    /// <summary>The ring.</summary>
+    /// <summary>The id of the membership, which is the set of nodes that can reach each other.</summary>
     public RingId RingId { get; }
 
-    /// <summary>The nodes in the ring.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public ReadOnlySpan<NodeId> Members { get; }
 
-    /// <summary>The nodes that joined. Empty in the first notification after a trackstart.</summary>
+    /// <summary>
+    /// The nodes that joined since the previous membership. The list is empty in the event that reports the current
+    /// state when a client subscribes.
+    /// </summary>
     public ReadOnlySpan<NodeId> Joined { get; }
 
-    /// <summary>The nodes that left. Empty in the first notification after a trackstart.</summary>
+    /// <summary>
+    /// The nodes that left since the previous membership. The list is empty in the event that reports the current state
+    /// when a client subscribes.
+    /// </summary>
     public ReadOnlySpan<NodeId> Left { get; }
 
-    /// <summary>The bytes of a message with lists of these lengths.</summary>
+    /// <summary>Returns the size in bytes of an event whose three lists have the given numbers of nodes.</summary>
     public static int SizeOf(int memberCount, int joinedCount, int leftCount) =>
         QuorumLayout.NodeList.EmptySize + (NodeId.Size * (memberCount + joinedCount + leftCount));
 
@@ -150,20 +182,29 @@ public readonly ref struct NodeListChangedEvent : IWireEvent<NodeListChangedEven
     }
 }
 
-/// <summary>A change of quorum, for connections of model V0: what quorum_initialize(3)'s callback gets.</summary>
+/// <summary>
+/// An event that reports whether the local node is quorate. It is sent to connections that use
+/// <see cref="QuorumModel.V0"/>, and corresponds to the callback of quorum_initialize(3).
+/// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: protocol-docs/quorum-messages.md, "V0 notification".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: protocol-docs/quorum-messages.md, "V0 notification".</para>
 /// </remarks>
 public readonly ref struct QuorumChangedV0Event : IWireEvent<QuorumChangedV0Event>
 {
     /// <inheritdoc/>
     public static int Id => QuorumEventIds.QuorumChangedV0;
 
-    /// <summary>Creates one to write.</summary>
-    /// <param name="quorate">Whether the node is in a quorate partition.</param>
-    /// <param name="ringSequence">The sequence number of the ring.</param>
-    /// <param name="members">The nodes in the ring; not copied.</param>
-    /// <exception cref="ArgumentException">More than <see cref="WireLimits.MaxNodes"/> nodes.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="quorate">Whether the local node is quorate.</param>
+    /// <param name="ringSequence">The sequence number from the membership's ring id.</param>
+    /// <param name="members">The nodes in the membership. The span is not copied.</param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="members"/> has more than <see cref="WireLimits.MaxNodes"/> nodes.
+    /// </exception>
     public QuorumChangedV0Event(bool quorate, ulong ringSequence, ReadOnlySpan<NodeId> members)
     {
         Throw.IfTooLong(members.Length, nameof(members));
@@ -172,16 +213,19 @@ public readonly ref struct QuorumChangedV0Event : IWireEvent<QuorumChangedV0Even
         Members = members;
     }
 
-    /// <summary>Whether the node is in a quorate partition.</summary>
+    /// <summary>Whether the local node is quorate.</summary>
     public bool Quorate { get; }
 
-    /// <summary>The sequence number of the ring; model V0 does not get its node.</summary>
+    /// <summary>
+    /// The sequence number from the membership's ring id. This event does not contain the other part of the ring id,
+    /// which is a node id.
+    /// </summary>
     public ulong RingSequence { get; }
 
-    /// <summary>The nodes in the ring.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public ReadOnlySpan<NodeId> Members { get; }
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>Returns the size in bytes of an event that lists the given number of nodes.</summary>
     public static int SizeOf(int memberCount) => QuorumLayout.V0.EmptySize + (NodeId.Size * memberCount);
 
     /// <inheritdoc/>

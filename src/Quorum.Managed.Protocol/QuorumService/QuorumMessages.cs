@@ -1,53 +1,64 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>The ids of the quorum service's requests.</summary>
+/// <summary>The message ids of the requests to corosync's quorum service.</summary>
 /// <remarks>
-/// corosync 2.99.0 and newer refuse an unknown id; corosync 2.x does not check it. Source:
-/// protocol-docs/quorum-messages.md, "Requests".
+/// <para>corosync 2.99.0 and newer refuse a request with an unknown id. Older 2.x versions do not check the id.</para>
+/// <para>Source: protocol-docs/quorum-messages.md, "Requests".</para>
 /// </remarks>
 public static class QuorumRequestIds
 {
-    /// <summary>quorum_getquorate(3): <see cref="GetQuorateRequest"/>.</summary>
+    /// <summary>The id of <see cref="GetQuorateRequest"/>, which quorum_getquorate(3) sends.</summary>
     public const int GetQuorate = 0;
 
-    /// <summary>quorum_trackstart(3): <see cref="TrackStartRequest"/>.</summary>
+    /// <summary>The id of <see cref="TrackStartRequest"/>, which quorum_trackstart(3) sends.</summary>
     public const int TrackStart = 1;
 
-    /// <summary>quorum_trackstop(3): <see cref="TrackStopRequest"/>.</summary>
+    /// <summary>The id of <see cref="TrackStopRequest"/>, which quorum_trackstop(3) sends.</summary>
     public const int TrackStop = 2;
 
-    /// <summary>What quorum_initialize(3) asks: <see cref="GetQuorumTypeRequest"/>.</summary>
+    /// <summary>The id of <see cref="GetQuorumTypeRequest"/>, which quorum_initialize(3) sends.</summary>
     public const int GetQuorumType = 3;
 
     /// <summary>
-    /// What quorum_model_initialize(3) asks for model V1: <see cref="ModelGetTypeRequest"/>. corosync 3.1.0 or newer.
+    /// The id of <see cref="ModelGetTypeRequest"/>, which quorum_model_initialize(3) sends to select
+    /// <see cref="QuorumModel.V1"/>. The request requires corosync 3.1.0 or newer.
     /// </summary>
     public const int ModelGetType = 4;
 }
 
-/// <summary>The ids of the quorum service's responses. They are not always those of the requests.</summary>
+/// <summary>
+/// The message ids of the responses of corosync's quorum service. A response does not always have the same id as its
+/// request.
+/// </summary>
 /// <remarks>
-/// A refusal has <see cref="StatusResponse.RefusalId"/>. Source: protocol-docs/quorum-messages.md, "Responses".
+/// <para>If corosync refuses a request, the response has the id <see cref="StatusResponse.RefusalId"/>.</para>
+/// <para>Source: protocol-docs/quorum-messages.md, "Responses".</para>
 /// </remarks>
 public static class QuorumResponseIds
 {
-    /// <summary>Answers <see cref="GetQuorateRequest"/>: <see cref="GetQuorateResponse"/>.</summary>
+    /// <summary>
+    /// The id of the <see cref="GetQuorateResponse"/> that answers a <see cref="GetQuorateRequest"/>.
+    /// </summary>
     public const int GetQuorate = 0;
 
-    /// <summary>Answers <see cref="TrackStartRequest"/>: <see cref="StatusResponse"/>.</summary>
+    /// <summary>The id of the <see cref="StatusResponse"/> that answers a <see cref="TrackStartRequest"/>.</summary>
     public const int TrackStart = 1;
 
-    /// <summary>Answers <see cref="TrackStopRequest"/>: <see cref="StatusResponse"/>.</summary>
+    /// <summary>The id of the <see cref="StatusResponse"/> that answers a <see cref="TrackStopRequest"/>.</summary>
     public const int TrackStop = 2;
 
-    /// <summary>Answers <see cref="GetQuorumTypeRequest"/>: <see cref="QuorumTypeResponse"/>.</summary>
+    /// <summary>
+    /// The id of the <see cref="QuorumTypeResponse"/> that answers a <see cref="GetQuorumTypeRequest"/>.
+    /// </summary>
     public const int GetQuorumType = 4;
 
-    /// <summary>Answers <see cref="ModelGetTypeRequest"/>: <see cref="QuorumTypeResponse"/>.</summary>
+    /// <summary>
+    /// The id of the <see cref="QuorumTypeResponse"/> that answers a <see cref="ModelGetTypeRequest"/>.
+    /// </summary>
     public const int ModelGetType = 5;
 }
 
-/// <summary>Asks whether the node is in a quorate partition: quorum_getquorate(3).</summary>
+/// <summary>A request that asks whether the local node is quorate. It corresponds to quorum_getquorate(3).</summary>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "GETQUORATE".</remarks>
 public readonly record struct GetQuorateRequest : IWireRequest<GetQuorateResponse>
 {
@@ -68,21 +79,28 @@ public readonly record struct GetQuorateRequest : IWireRequest<GetQuorateRespons
     public int WriteTo(Span<byte> destination) => WireWriter.ForRequest(destination, Id, Size).Length;
 }
 
-/// <summary>Answers <see cref="GetQuorateRequest"/>.</summary>
-/// <param name="Error"><see cref="CorosyncError.Ok"/>, or why there is no answer.</param>
-/// <param name="Quorate">Whether the node is in a quorate partition; <see langword="false"/> with an error.</param>
+/// <summary>
+/// The response to a <see cref="GetQuorateRequest"/>, which reports whether the local node is quorate.
+/// </summary>
+/// <param name="Error">The result of the request, which is <see cref="CorosyncError.Ok"/> if it succeeded.</param>
+/// <param name="Quorate">
+/// Whether the local node is quorate. It is <see langword="false"/> if the request failed.
+/// </param>
 /// <remarks>Source: quorum_getquorate(3), protocol-docs/quorum-messages.md, "GETQUORATE".</remarks>
 public readonly record struct GetQuorateResponse(CorosyncError Error, bool Quorate) : IWireResponse<GetQuorateResponse>
 {
-    /// <summary>Bytes of the message. A refusal has a header only.</summary>
+    /// <summary>
+    /// The size of the message in bytes. If corosync refuses the request, it sends only a header, which is shorter.
+    /// </summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<GetQuorateResponse>.MaxSize => Size;
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Fail-safe: 1 is quorate, 0 is not, and any other number is a broken message. libquorum passes the number
-    /// through, and its callers take any number but 0 for quorate.
+    /// In the message, 1 means quorate and 0 means not quorate. Any other number causes a
+    /// <see cref="WireFormatException"/>, so that corrupt data is not mistaken for quorum. In contrast, libquorum
+    /// returns the number unchecked, and its callers treat any nonzero value as quorate.
     /// </remarks>
     public static GetQuorateResponse Read(ReadOnlySpan<byte> source, int id)
     {
@@ -102,7 +120,8 @@ public readonly record struct GetQuorateResponse(CorosyncError Error, bool Quora
 }
 
 /// <summary>
-/// Asks for the quorum type and leaves the connection on model V0: what quorum_initialize(3) sends.
+/// A request that asks whether corosync has a quorum provider. quorum_initialize(3) sends it. It does not change the
+/// connection's notification model, which is <see cref="QuorumModel.V0"/> on a new connection.
 /// </summary>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "GETTYPE".</remarks>
 public readonly record struct GetQuorumTypeRequest : IWireRequest<QuorumTypeResponse>
@@ -125,10 +144,13 @@ public readonly record struct GetQuorumTypeRequest : IWireRequest<QuorumTypeResp
 }
 
 /// <summary>
-/// Chooses the model of the connection and asks for the quorum type: what quorum_model_initialize(3) sends. Never send
-/// it to corosync 2.x: that daemon does not check the id and can crash.
+/// A request that selects which notifications the connection receives, and asks whether corosync has a quorum provider.
+/// quorum_model_initialize(3) sends it. Never send this request to corosync 2.x, which does not check request ids and
+/// can crash.
 /// </summary>
-/// <param name="Model">The model wanted. Values that are not in the enum are kept.</param>
+/// <param name="Model">
+/// The notification model to select. A value that has no name in the enum is passed on unchanged.
+/// </param>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "MODEL_GETTYPE".</remarks>
 public readonly record struct ModelGetTypeRequest(QuorumModel Model) : IWireRequest<QuorumTypeResponse>
 {
@@ -150,30 +172,38 @@ public readonly record struct ModelGetTypeRequest(QuorumModel Model) : IWireRequ
 }
 
 /// <summary>
-/// Which set of notifications a connection gets: quorum_model_initialize(3)'s <c>quorum_model_t</c>, with the wire's
-/// values.
+/// Selects which kinds of notifications a connection to the quorum service receives. The numeric values are those of
+/// <c>quorum_model_t</c> in quorum_model_initialize(3).
 /// </summary>
 public enum QuorumModel
 {
     /// <summary>
-    /// As with quorum_initialize(3): one notification for each change, with only the ring's sequence number. Every
-    /// version of corosync supports it.
+    /// The connection receives one notification for each change, as with quorum_initialize(3). The notification has
+    /// only the sequence number of the ring id. Every version of corosync supports this model.
     /// </summary>
     V0 = 0,
 
-    /// <summary>Node list and quorum notifications, with the whole ring id. corosync 3.1.0 or newer.</summary>
+    /// <summary>
+    /// The connection receives separate notifications for the node list and for quorum, each with the complete ring id.
+    /// This model requires corosync 3.1.0 or newer.
+    /// </summary>
     V1 = 1,
 }
 
-/// <summary>Answers <see cref="GetQuorumTypeRequest"/> and <see cref="ModelGetTypeRequest"/>.</summary>
-/// <param name="Id">The id of the answer, or <see cref="StatusResponse.RefusalId"/> with an error.</param>
+/// <summary>
+/// The response to a <see cref="GetQuorumTypeRequest"/> or a <see cref="ModelGetTypeRequest"/>, which reports whether
+/// corosync has a quorum provider.
+/// </summary>
+/// <param name="Id">
+/// The id in the response's header. If corosync refused the request, it can be <see cref="StatusResponse.RefusalId"/>.
+/// </param>
 /// <param name="Error">
-/// The result; <see cref="CorosyncError.InvalidParam"/> for an unknown model, and from a daemon that does not support
-/// models.
+/// The result of the request. It is <see cref="CorosyncError.InvalidParam"/> if corosync does not know the requested
+/// model, or does not support models at all.
 /// </param>
 /// <param name="QuorumType">
-/// Whether the daemon has a quorum algorithm; <see cref="QuorumType.Free"/> with an error. Values that are not in the
-/// enum are kept.
+/// Whether corosync has a quorum provider. It is <see cref="QuorumType.Free"/> if the request failed. A value that has
+/// no name in the enum is passed on unchanged.
 /// </param>
 /// <remarks>
 /// Source: quorum_model_initialize(3), protocol-docs/quorum-messages.md, "GETTYPE" and "MODEL_GETTYPE".
@@ -181,7 +211,9 @@ public enum QuorumModel
 public readonly record struct QuorumTypeResponse(int Id, CorosyncError Error, QuorumType QuorumType)
     : IWireResponse<QuorumTypeResponse>
 {
-    /// <summary>Bytes of the message. A refusal has a header only.</summary>
+    /// <summary>
+    /// The size of the message in bytes. If corosync refuses the request, it sends only a header, which is shorter.
+    /// </summary>
     public static int Size => WireLayout.NumberResponseSize;
 
     static int IWireResponse<QuorumTypeResponse>.MaxSize => Size;
@@ -208,23 +240,30 @@ public readonly record struct QuorumTypeResponse(int Id, CorosyncError Error, Qu
 }
 
 /// <summary>
-/// Whether the daemon has a quorum algorithm: quorum_initialize(3)'s <c>quorum_type</c>, with the wire's values.
+/// Indicates whether corosync is configured with a quorum provider, which is the algorithm that decides on quorum. The
+/// numeric values are those of <c>quorum_type</c> in quorum_initialize(3).
 /// </summary>
 public enum QuorumType
 {
-    /// <summary>
-    /// No quorum provider is configured, and the node always counts as quorate (QUORUM_FREE). The man page says that no
-    /// callbacks will take place. corosync 3.1 still answers trackstart, with the node list and a quorum notification
-    /// whose ring id is 0.0 and whose member list is empty.
-    /// </summary>
+    /// <summary>No quorum provider is configured, so the node always counts as quorate (QUORUM_FREE).</summary>
+    /// <remarks>
+    /// According to the man page, no notifications are sent in this case. However, when a client subscribes, corosync
+    /// 3.1 still sends the node list and a quorum notification. That quorum notification has the ring id 0.0 and no
+    /// members.
+    /// </remarks>
     Free = 0,
 
     /// <summary>A quorum provider (votequorum) is configured (QUORUM_SET).</summary>
     Set = 1,
 }
 
-/// <summary>Asks for events: quorum_trackstart(3). The first events come before the answer.</summary>
-/// <param name="Flags">What to send, and when. The daemon accepts any bits.</param>
+/// <summary>
+/// A request that subscribes to the events of the quorum service. It corresponds to quorum_trackstart(3). If the flags
+/// ask for the current state, corosync sends those events before the response.
+/// </summary>
+/// <param name="Flags">
+/// Specifies whether corosync sends the current state, later changes or both. corosync ignores unknown bits.
+/// </param>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "TRACKSTART".</remarks>
 public readonly record struct TrackStartRequest(TrackFlags Flags) : IWireRequest<StatusResponse>
 {
@@ -237,11 +276,12 @@ public readonly record struct TrackStartRequest(TrackFlags Flags) : IWireRequest
     /// <inheritdoc/>
     public static int ResponseId => QuorumResponseIds.TrackStart;
 
-    /// <summary>Reads a request.</summary>
-    /// <param name="source">The message, from its first byte; more bytes may follow.</param>
+    /// <summary>Reads a request from a buffer.</summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
     /// <returns>The request.</returns>
     /// <exception cref="WireFormatException">
-    /// Too few bytes, a wrong id or size in the header, or a value that no client may send.
+    /// <paramref name="source"/> is too short, its header has a wrong id or size, or the request contains a value that
+    /// clients must not send.
     /// </exception>
     public static TrackStartRequest Read(ReadOnlySpan<byte> source) =>
         new(WireReader.NumberRequest<TrackFlags>(source, "TRACKSTART request", Id));
@@ -250,29 +290,34 @@ public readonly record struct TrackStartRequest(TrackFlags Flags) : IWireRequest
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, Flags);
 }
 
-/// <summary>What quorum_trackstart(3) asks for; values can be combined.</summary>
+/// <summary>
+/// Specifies which notifications a client subscribes to, as in quorum_trackstart(3). The values can be combined.
+/// </summary>
 /// <remarks>
-/// With <see cref="Current"/> or <see cref="Changes"/> the daemon sends the present state at once; with
-/// <see cref="Changes"/> or <see cref="ChangesOnly"/> it tracks from then on. Zero and unknown bits are accepted and do
-/// nothing.
+/// With <see cref="Current"/> or <see cref="Changes"/>, corosync sends the current state immediately. With
+/// <see cref="Changes"/> or <see cref="ChangesOnly"/>, it reports every later change. corosync also accepts
+/// <see cref="None"/> and unknown bits, which have no effect.
 /// </remarks>
 [Flags]
 public enum TrackFlags : uint
 {
-    /// <summary>No flag.</summary>
+    /// <summary>Requests no notifications.</summary>
     None = 0,
 
-    /// <summary>Send the present state now (CS_TRACK_CURRENT).</summary>
+    /// <summary>Requests the current state once, immediately (CS_TRACK_CURRENT).</summary>
     Current = 1,
 
-    /// <summary>Send the present state now and every change from now on (CS_TRACK_CHANGES).</summary>
+    /// <summary>Requests the current state immediately, and then every change (CS_TRACK_CHANGES).</summary>
     Changes = 2,
 
-    /// <summary>Send every change from now on, and not the present state (CS_TRACK_CHANGES_ONLY).</summary>
+    /// <summary>Requests every later change, but not the current state (CS_TRACK_CHANGES_ONLY).</summary>
     ChangesOnly = 4,
 }
 
-/// <summary>Ends the events: quorum_trackstop(3). It succeeds even if no events were asked for.</summary>
+/// <summary>
+/// A request that unsubscribes from the events of the quorum service. It corresponds to quorum_trackstop(3), and
+/// succeeds even if the client was not subscribed.
+/// </summary>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "TRACKSTOP".</remarks>
 public readonly record struct TrackStopRequest : IWireRequest<StatusResponse>
 {

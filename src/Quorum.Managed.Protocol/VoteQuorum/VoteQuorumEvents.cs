@@ -4,23 +4,29 @@ using Quorum.Managed.Protocol.VoteQuorum;
 namespace Quorum.Managed.Protocol;
 
 /// <summary>
-/// The state of quorum and of all nodes that are known: what votequorum's quorum callback gets. It has no ring id. The
-/// <see cref="VoteQuorumNodeListEvent"/> before it has the ring id.
+/// An event that reports whether the local node is quorate, and the state of every known node. It corresponds to the
+/// quorum callback of corosync's votequorum service.
 /// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Quorum
-/// notification".
+/// <para>The event has no ring id. Take that from the most recent <see cref="VoteQuorumNodeListEvent"/>.</para>
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Quorum notification".</para>
 /// </remarks>
 public readonly ref struct VoteQuorumChangedEvent : IWireEvent<VoteQuorumChangedEvent>
 {
     private const int MostNodes = WireLimits.MaxNodes + 1;  // and the quorum device
 
-    /// <summary>Creates one to write.</summary>
-    /// <param name="quorate">Whether the node is in a quorate partition.</param>
-    /// <param name="context">The number of the client's trackstart.</param>
-    /// <param name="nodes">All nodes that are known, and the quorum device; not copied.</param>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="quorate">Whether the local node is quorate.</param>
+    /// <param name="context">
+    /// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// </param>
+    /// <param name="nodes">All known nodes, and the quorum device if there is one. The span is not copied.</param>
     /// <exception cref="ArgumentException">
-    /// There are more entries than a cluster can have: its nodes and one device.
+    /// <paramref name="nodes"/> has more entries than <see cref="WireLimits.MaxNodes"/> nodes plus one quorum device.
     /// </exception>
     public VoteQuorumChangedEvent(bool quorate, ulong context, ReadOnlySpan<VoteQuorumNode> nodes)
     {
@@ -33,19 +39,21 @@ public readonly ref struct VoteQuorumChangedEvent : IWireEvent<VoteQuorumChanged
     /// <inheritdoc/>
     public static int Id => 3;
 
-    /// <summary>Whether the node is in a quorate partition.</summary>
+    /// <summary>Whether the local node is quorate.</summary>
     public bool Quorate { get; }
 
-    /// <summary>The number of the client's trackstart.</summary>
+    /// <summary>The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.</summary>
     public ulong Context { get; }
 
     /// <summary>
-    /// All known nodes, including dead ones, in no particular order. The quorum device comes last, if one is registered
-    /// on the node.
+    /// All nodes that corosync knows, including dead ones, in no particular order. If a quorum device is registered on
+    /// the local node, it is the last entry.
     /// </summary>
     public ReadOnlySpan<VoteQuorumNode> Nodes { get; }
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>
+    /// Returns the size in bytes of an event that has the given number of entries in <see cref="Nodes"/>.
+    /// </summary>
     public static int SizeOf(int count) => VoteQuorumLayout.Quorum.Nodes + (VoteQuorumLayout.Quorum.NodeSize * count);
 
     /// <inheritdoc/>
@@ -74,31 +82,43 @@ public readonly ref struct VoteQuorumChangedEvent : IWireEvent<VoteQuorumChanged
     }
 }
 
-/// <summary>A node and its state, in a notification of votequorum.</summary>
-/// <param name="Id">The node. 0 stands for the quorum device that is registered on the asked node.</param>
-/// <param name="State">What votequorum knows of it; <see cref="VoteQuorumNodeState.None"/> for the device.</param>
+/// <summary>A node and its state, as listed in a notification of corosync's votequorum service.</summary>
+/// <param name="Id">The id of the node, or 0 for the quorum device that is registered on the local node.</param>
+/// <param name="State">
+/// The state of the node. It is <see cref="VoteQuorumNodeState.None"/> for the quorum device.
+/// </param>
 /// <remarks>
-/// The layout is that of the wire: two numbers of four bytes. Source: votequorum_trackstart(3),
-/// protocol-docs/votequorum.md, "Quorum notification".
+/// <para>In memory, this struct has the same layout as in a message, which is two 32-bit numbers.</para>
+/// <para>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Quorum notification".</para>
 /// </remarks>
 public readonly record struct VoteQuorumNode(NodeId Id, VoteQuorumNodeState State)
 {
-    /// <summary>Whether this is the quorum device rather than a node.</summary>
+    /// <summary>Whether this entry describes the quorum device rather than a node.</summary>
     public bool IsDevice => Id.Value == 0;
 }
 
-/// <summary>The membership: what votequorum's node list callback gets.</summary>
+/// <summary>
+/// An event that reports which nodes are members of the cluster. It corresponds to the node list callback of corosync's
+/// votequorum service.
+/// </summary>
 /// <remarks>
-/// A view, valid as long as the message's bytes. Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Node
-/// list notification".
+/// <para>
+/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
+/// unchanged.
+/// </para>
+/// <para>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Node list notification".</para>
 /// </remarks>
 public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeListEvent>
 {
-    /// <summary>Creates one to write.</summary>
-    /// <param name="context">The number of the client's trackstart.</param>
-    /// <param name="ringId">The ring.</param>
-    /// <param name="members">The nodes in the ring; not copied.</param>
-    /// <exception cref="ArgumentException">More than <see cref="WireLimits.MaxNodes"/> nodes.</exception>
+    /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
+    /// <param name="context">
+    /// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// </param>
+    /// <param name="ringId">The id of the membership, which is the set of nodes that can reach each other.</param>
+    /// <param name="members">The nodes in the membership. The span is not copied.</param>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="members"/> has more than <see cref="WireLimits.MaxNodes"/> nodes.
+    /// </exception>
     public VoteQuorumNodeListEvent(ulong context, RingId ringId, ReadOnlySpan<NodeId> members)
     {
         Throw.IfTooLong(members.Length, nameof(members));
@@ -110,16 +130,16 @@ public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeLi
     /// <inheritdoc/>
     public static int Id => 5;
 
-    /// <summary>The number of the client's trackstart.</summary>
+    /// <summary>The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.</summary>
     public ulong Context { get; }
 
-    /// <summary>The ring.</summary>
+    /// <summary>The id of the membership, which is the set of nodes that can reach each other.</summary>
     public RingId RingId { get; }
 
-    /// <summary>The nodes in the ring.</summary>
+    /// <summary>The nodes in the membership.</summary>
     public ReadOnlySpan<NodeId> Members { get; }
 
-    /// <summary>The bytes of a message with a list of this length.</summary>
+    /// <summary>Returns the size in bytes of an event that lists the given number of nodes.</summary>
     public static int SizeOf(int memberCount) => VoteQuorumLayout.NodeList.Members + (NodeId.Size * memberCount);
 
     /// <inheritdoc/>
@@ -146,9 +166,14 @@ public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeLi
     }
 }
 
-/// <summary>The expected votes were set: what votequorum's expected votes callback gets.</summary>
-/// <param name="Context">The number of the client's trackstart.</param>
-/// <param name="ExpectedVotes">The expected votes. They can be the same as before.</param>
+/// <summary>
+/// An event that reports that the cluster's expected number of votes was set. It corresponds to the expected votes
+/// callback of corosync's votequorum service.
+/// </summary>
+/// <param name="Context">
+/// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+/// </param>
+/// <param name="ExpectedVotes">The new number of expected votes. It can be the same as the previous number.</param>
 /// <remarks>
 /// Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Expected votes notification".
 /// </remarks>
@@ -158,7 +183,7 @@ public readonly record struct VoteQuorumExpectedVotesEvent(ulong Context, uint E
     /// <inheritdoc/>
     public static int Id => 4;
 
-    /// <summary>Bytes of the message.</summary>
+    /// <summary>The size of the message in bytes.</summary>
     public static int Size => VoteQuorumLayout.ExpectedVotes.Size;
 
     /// <inheritdoc/>

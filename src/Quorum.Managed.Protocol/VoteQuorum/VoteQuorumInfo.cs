@@ -1,101 +1,135 @@
 namespace Quorum.Managed.Protocol;
 
-/// <summary>What votequorum reports about one node, and about the votes of the partition.</summary>
+/// <summary>
+/// The information that corosync's votequorum service reports about one node, and about the votes of the current
+/// members.
+/// </summary>
 /// <remarks>
-/// During a change of membership these are the values from before the change. An immutable value. It allocates memory
-/// only for the name of a quorum device. Source: votequorum_getinfo(3), protocol-docs/votequorum.md, "GETINFO".
+/// <para>While the membership is changing, corosync reports the values from before the change.</para>
+/// <para>This struct is immutable. Reading it allocates memory only for the name of a quorum device.</para>
+/// <para>Source: votequorum_getinfo(3), protocol-docs/votequorum.md, "GETINFO".</para>
 /// </remarks>
 public readonly record struct VoteQuorumInfo
 {
-    /// <summary>The node.</summary>
+    /// <summary>The id of the node that this information describes.</summary>
     public NodeId NodeId { get; init; }
 
-    /// <summary>Whether it is a member.</summary>
+    /// <summary>Whether the node is a member, is dead or is leaving.</summary>
     public VoteQuorumNodeState State { get; init; }
 
-    /// <summary>The node's votes.</summary>
+    /// <summary>The number of votes that the node has.</summary>
     public uint Votes { get; init; }
 
-    /// <summary>The expected votes, as this node knows them.</summary>
+    /// <summary>
+    /// The total number of votes that the node <see cref="NodeId"/> expects the cluster to have when all nodes are
+    /// present.
+    /// </summary>
     public uint ExpectedVotes { get; init; }
 
-    /// <summary>The highest expected votes that any member has.</summary>
+    /// <summary>The highest number of votes that any current member expects the whole cluster to have.</summary>
     public uint HighestExpectedVotes { get; init; }
 
     /// <summary>
-    /// The votes of all members, and those of the quorum device if the node asked about casts them. So it can differ
-    /// from node to node.
+    /// The sum of the votes of all current members. It includes the votes of the quorum device if the device votes for
+    /// the node <see cref="NodeId"/>, so the sum can differ from node to node.
     /// </summary>
     public uint TotalVotes { get; init; }
 
     /// <summary>
-    /// The votes that are needed for quorum. The daemon keeps only eight bits, so the number wraps above 255.
+    /// The number of votes that are needed for quorum. corosync stores only the lowest eight bits, so the number wraps
+    /// around above 255.
     /// </summary>
     public uint Quorum { get; init; }
 
-    /// <summary>The flags, with bits that this library does not know.</summary>
+    /// <summary>
+    /// The votequorum options that are in effect, and the state of quorum and of the quorum device. Bits that this
+    /// library does not know are passed on unchanged.
+    /// </summary>
     public VoteQuorumFlags Flags { get; init; }
 
-    /// <summary>The votes of the quorum device; 0 when there is none.</summary>
+    /// <summary>The number of votes that the quorum device has, or 0 if there is no device.</summary>
     public uint DeviceVotes { get; init; }
 
     /// <summary>
-    /// The name of the quorum device; empty when there is none, and null in the default value. Bytes that are not UTF-8
-    /// appear as U+FFFD.
+    /// The name of the quorum device, or an empty string if there is no device. It is null in
+    /// <c>default(VoteQuorumInfo)</c>. Bytes that are not valid UTF-8 are replaced with U+FFFD.
     /// </summary>
     public string? DeviceName { get; init; }
 }
 
-/// <summary>What votequorum knows about a node. A daemon can send other numbers; they are kept.</summary>
-/// <remarks>Source: votequorum_getinfo(3), protocol-docs/votequorum.md, "GETINFO".</remarks>
+/// <summary>The state of a node, as reported by corosync's votequorum service.</summary>
+/// <remarks>
+/// <para>If corosync sends a value that has no name in this enum, the value is passed on unchanged.</para>
+/// <para>Source: votequorum_getinfo(3), protocol-docs/votequorum.md, "GETINFO".</para>
+/// </remarks>
 public enum VoteQuorumNodeState
 {
-    /// <summary>Not set. The state of a quorum device in a notification.</summary>
+    /// <summary>The state is not set. In a notification, the entry for the quorum device has this state.</summary>
     None = 0,
 
-    /// <summary>The node is a member of the partition.</summary>
+    /// <summary>The node is part of the current membership.</summary>
     Member = 1,
 
-    /// <summary>The node was seen after the daemon started, but is not a member now.</summary>
+    /// <summary>
+    /// The node is not a member now, but the local corosync has seen it at some time since it started.
+    /// </summary>
     Dead = 2,
 
     /// <summary>
-    /// The node is shutting down cleanly. This state lasts only for a moment, and exists only with
+    /// The node is shutting down cleanly. This state lasts only for a moment, and occurs only with corosync's option
     /// <c>allow_downscale</c>.
     /// </summary>
     Leaving = 3,
 }
 
-/// <summary>
-/// Flags of votequorum. The flags up to <see cref="AllowDownscale"/> are those of the daemon that was asked. The others
-/// are those of the node that the question was about. A daemon can send other bits; they are kept.
-/// </summary>
-/// <remarks>Source: votequorum_getinfo(3), votequorum(5), protocol-docs/votequorum.md, "Flags".</remarks>
+/// <summary>The options and states that corosync's votequorum service reports.</summary>
+/// <remarks>
+/// <para>
+/// The flags whose names begin with <c>Device</c> describe the node that you asked about. The other flags describe the
+/// local corosync.
+/// </para>
+/// <para>If corosync sets a bit that has no name in this enum, the bit is passed on unchanged.</para>
+/// <para>Source: votequorum_getinfo(3), votequorum(5), protocol-docs/votequorum.md, "Flags".</para>
+/// </remarks>
 [Flags]
 public enum VoteQuorumFlags : uint
 {
-    /// <summary>No flag.</summary>
+    /// <summary>No flag is set.</summary>
     None = 0,
 
-    /// <summary>One vote of two is enough (<c>two_node</c>). It implies <see cref="WaitForAll"/>.</summary>
+    /// <summary>
+    /// The option <c>two_node</c> is on, so one of two nodes is enough for quorum. The option also turns on
+    /// <see cref="WaitForAll"/>, unless corosync.conf sets <c>wait_for_all: 0</c>.
+    /// </summary>
     TwoNode = 1,
 
     /// <summary>
-    /// The partition is quorate. During a change of membership this is the value from before the change. To find out
-    /// whether the node may act, ask QuorumConnection.
+    /// The local node is quorate. While the membership is changing, this flag still shows the state from before the
+    /// change. So do not use it to decide whether the node may act, but ask <c>QuorumConnection</c>.
     /// </summary>
     Quorate = 2,
 
-    /// <summary>After a start there is no quorum until all nodes were seen (<c>wait_for_all</c>).</summary>
+    /// <summary>
+    /// The option <c>wait_for_all</c> is on. After a node has started or has lost quorum, it stays without quorum until
+    /// all expected votes are present at the same time, or until it joins nodes that are quorate.
+    /// </summary>
     WaitForAll = 4,
 
-    /// <summary>Expected votes shrink when nodes are lost (<c>last_man_standing</c>).</summary>
+    /// <summary>
+    /// The option <c>last_man_standing</c> is on, so corosync lowers the expected number of votes after nodes are lost.
+    /// </summary>
     LastManStanding = 8,
 
-    /// <summary>One half of an even split stays quorate (<c>auto_tie_breaker</c>).</summary>
+    /// <summary>
+    /// The option <c>auto_tie_breaker</c> is on, so if the cluster splits into equal halves, the half with a designated
+    /// node stays quorate.
+    /// </summary>
     AutoTieBreaker = 16,
 
-    /// <summary>Expected votes shrink when nodes shut down cleanly (<c>allow_downscale</c>).</summary>
+    /// <summary>
+    /// The option <c>allow_downscale</c> is on, so corosync lowers the expected number of votes when a node shuts down
+    /// cleanly.
+    /// </summary>
     AllowDownscale = 32,
 
     /// <summary>A quorum device is registered on the node.</summary>
@@ -104,10 +138,13 @@ public enum VoteQuorumFlags : uint
     /// <summary>The node's quorum device is alive.</summary>
     DeviceAlive = 128,
 
-    /// <summary>The node's quorum device casts its vote.</summary>
+    /// <summary>The quorum device currently gives its votes to the node.</summary>
     DeviceCastsVote = 256,
 
-    /// <summary>The node's quorum device wins against any number of nodes (<c>master_wins</c>).</summary>
+    /// <summary>
+    /// The node's quorum device has the option <c>master_wins</c> on, so the side of a partition that gets the device's
+    /// vote is quorate, no matter how many nodes the other side has.
+    /// </summary>
     DeviceMasterWins = 512,
 
     /// <summary>

@@ -1,7 +1,10 @@
 namespace Quorum.Managed.Protocol.VoteQuorum;
 
-/// <summary>Asks votequorum about a node and the votes of the partition: votequorum_getinfo(3).</summary>
-/// <param name="NodeId">The node; 0 stands for the local node.</param>
+/// <summary>
+/// A request that asks corosync's votequorum service about one node, and about the votes of the current members. It
+/// corresponds to votequorum_getinfo(3).
+/// </summary>
+/// <param name="NodeId">The id of the node to ask about, or 0 for the local node.</param>
 /// <remarks>Source: protocol-docs/votequorum.md, "GETINFO".</remarks>
 public readonly record struct GetInfoRequest(NodeId NodeId) : IWireRequest<GetInfoResponse>
 {
@@ -25,17 +28,17 @@ public readonly record struct GetInfoRequest(NodeId NodeId) : IWireRequest<GetIn
     public int WriteTo(Span<byte> destination) => WireWriter.NumberRequest(destination, Id, NodeId);
 }
 
-/// <summary>Answers <see cref="GetInfoRequest"/>.</summary>
+/// <summary>The response to a <see cref="GetInfoRequest"/>, with information about a node and the votes.</summary>
 /// <param name="Error">
-/// <see cref="CorosyncError.Ok"/>, or <see cref="CorosyncError.NotExist"/> when the daemon has not seen the node since
-/// it started.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success, and <see cref="CorosyncError.NotExist"/>
+/// if corosync has not seen the node since corosync started.
 /// </param>
-/// <param name="Info">The answer; the default value with an error.</param>
+/// <param name="Info">The information about the node and the votes, or <c>default</c> if the request failed.</param>
 /// <remarks>Source: protocol-docs/votequorum.md, "GETINFO".</remarks>
 public readonly record struct GetInfoResponse(CorosyncError Error, VoteQuorumInfo Info = default)
     : IWireResponse<GetInfoResponse>
 {
-    /// <summary>Bytes of the message, also with an error.</summary>
+    /// <summary>The size of the message in bytes. It is the same if the request failed.</summary>
     public static int Size => VoteQuorumLayout.Info.Size;
 
     static int IWireResponse<GetInfoResponse>.MaxSize => Size;
@@ -86,9 +89,14 @@ public readonly record struct GetInfoResponse(CorosyncError Error, VoteQuorumInf
     }
 }
 
-/// <summary>Asks votequorum for events: votequorum_trackstart(3). The first events come before the answer.</summary>
-/// <param name="Context">A number of the client's, which comes with each event.</param>
-/// <param name="Flags">What to send, and when. The daemon accepts any bits.</param>
+/// <summary>
+/// A request that subscribes to the events of corosync's votequorum service. It corresponds to
+/// votequorum_trackstart(3). If the flags ask for the current state, corosync sends those events before the response.
+/// </summary>
+/// <param name="Context">A value of your choice, which corosync includes in each event.</param>
+/// <param name="Flags">
+/// Specifies whether corosync sends the current state, later changes or both. corosync accepts unknown bits.
+/// </param>
 /// <remarks>Source: protocol-docs/votequorum.md, "TRACKSTART".</remarks>
 public readonly record struct VoteQuorumTrackStartRequest(ulong Context, TrackFlags Flags)
     : IWireRequest<StatusResponse>
@@ -122,10 +130,16 @@ public readonly record struct VoteQuorumTrackStartRequest(ulong Context, TrackFl
 }
 
 /// <summary>
-/// Ends the events of votequorum: votequorum_trackstop(3). If tracking is not on, the daemon refuses it with
-/// <see cref="CorosyncError.NotExist"/>, unlike the quorum service's trackstop.
+/// A request that unsubscribes from the events of corosync's votequorum service. It corresponds to
+/// votequorum_trackstop(3).
 /// </summary>
-/// <remarks>Source: protocol-docs/votequorum.md, "TRACKSTOP".</remarks>
+/// <remarks>
+/// <para>
+/// If the client is not subscribed, the request fails with <see cref="CorosyncError.NotExist"/>. This differs from the
+/// quorum service, whose <see cref="TrackStopRequest"/> succeeds in that case.
+/// </para>
+/// <para>Source: protocol-docs/votequorum.md, "TRACKSTOP".</para>
+/// </remarks>
 public readonly record struct VoteQuorumTrackStopRequest : IWireRequest<StatusResponse>
 {
     /// <inheritdoc/>
