@@ -7,9 +7,7 @@ namespace Quorum.Managed.Protocol;
 /// <param name="Value">The id as a 32-bit number. The ids of real nodes are 1 or higher.</param>
 /// <remarks>
 /// <para>In memory, this struct has the same layout as in a message, which is four bytes in native byte order.</para>
-/// <para>
-/// Source: protocol-docs/quorum-messages.md, "Node ids". The layout is that of the wire (four bytes, native order).
-/// </para>
+/// <para>Source: protocol-docs/quorum-messages.md, "Node ids".</para>
 /// </remarks>
 public readonly record struct NodeId(uint Value) : IComparable<NodeId>
 {

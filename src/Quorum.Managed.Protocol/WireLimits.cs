@@ -56,7 +56,7 @@ public static class WireLimits
 
     /// <summary>
     /// The size in bytes of the buffer for an event of corosync's cfg service. The largest known event has 32 bytes. If
-    /// a newer corosync sends an event that does not fit into the buffer, the client skips it.
+    /// a newer corosync sends an event of an unknown type, the client skips it, even if it is longer than the buffer.
     /// </summary>
     public const int LargestCfgEventSize = 4096;
 
