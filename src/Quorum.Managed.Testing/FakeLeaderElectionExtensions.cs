@@ -1,12 +1,20 @@
 namespace Quorum.Managed.Testing;
 
-/// <summary>For programs that were compiled when this method was not a member of the fake.</summary>
+/// <summary>
+/// Provides compatibility with programs that were compiled when <see cref="FakeLeaderElection.Lead(TimeSpan)"/> was an
+/// extension method. New code does not need this class.
+/// </summary>
 public static class FakeLeaderElectionExtensions
 {
-    /// <summary>Does the same as <see cref="FakeLeaderElection.Lead(TimeSpan)"/>.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="time">The time, by the clock of the election.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The time is not above zero.</exception>
+    /// <summary>
+    /// Makes this process the elected leader by calling <see cref="FakeLeaderElection.Lead(TimeSpan)"/>.
+    /// </summary>
+    /// <param name="election">The fake election.</param>
+    /// <param name="time">
+    /// The time that the leader always has left until you call <see cref="FakeLeaderElection.CutOff"/>, measured by the
+    /// fake's clock.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="time"/> is zero or negative.</exception>
     public static void Lead(this FakeLeaderElection election, TimeSpan time)
     {
         ArgumentNullException.ThrowIfNull(election);

@@ -4,19 +4,23 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Testing;
 
-/// <summary>What a <see cref="QuorumSimulator"/> serves, and how.</summary>
-/// <remarks>Immutable. <see cref="QuorumSimulator.Start"/> checks the values.</remarks>
+/// <summary>
+/// The options of a <see cref="QuorumSimulator"/>, such as the node that it simulates and the address at which it
+/// listens.
+/// </summary>
+/// <remarks>This type is immutable. <see cref="QuorumSimulator.Start"/> validates the values.</remarks>
 public sealed record QuorumSimulatorOptions
 {
     /// <summary>
-    /// The cluster. Defaults to a new one with nodes 1, 2 and 3, all up. Several simulators can share a cluster, and
-    /// each shows it as seen from a different node.
+    /// The cluster to which the simulated node belongs. Defaults to <see langword="null"/>, which creates a new cluster
+    /// with nodes 1, 2 and 3, all running.
     /// </summary>
+    /// <remarks>Several simulators can share a cluster, so that each shows it as seen from a different node.</remarks>
     public SimulatedCluster? Cluster { get; init; }
 
     /// <summary>
-    /// The number of the node whose view is served. Defaults to 1. While the node is down, the simulator does not
-    /// listen.
+    /// The id of the node whose corosync is simulated. Defaults to 1. While that node is down, the simulator does not
+    /// accept connections.
     /// </summary>
     public uint Node { get; init; } = 1;
 
@@ -27,50 +31,65 @@ public sealed record QuorumSimulatorOptions
     public IpcConnectionType Transport { get; init; } = IpcConnectionType.SharedMemory;
 
     /// <summary>
-    /// Where to listen. Defaults to an abstract name that is unique on this machine, which
-    /// <see cref="QuorumSimulator.Address"/> returns. Native clients look for the abstract name <c>quorum</c> of their
-    /// network namespace.
+    /// The address at which the simulator's quorum service listens. Defaults to <see langword="null"/>, which chooses
+    /// an abstract socket name that is unique on this machine. <see cref="QuorumSimulator.Address"/> returns the chosen
+    /// address.
     /// </summary>
+    /// <remarks>
+    /// Programs that use the native libquorum look for the abstract name <c>quorum</c> in their network namespace.
+    /// </remarks>
     public IpcAddress? Address { get; init; }
 
     /// <summary>
-    /// The smallest limit, in bytes, that a client is granted for its largest message, whatever it asks for. Defaults
-    /// to 0, as in corosync.
+    /// A lower limit for each connection's maximum message size, in bytes. A client that requests a smaller maximum
+    /// gets this size instead. Defaults to 0, so that clients get the size that they request, as with corosync. Must
+    /// not be negative.
     /// </summary>
     public int MinimumMaxMessageSize { get; init; }
 
     /// <summary>
-    /// Users that may connect in addition to root and the simulator's own user. Defaults to none. Source:
-    /// corosync.conf(5), <c>uidgid</c>.
+    /// The ids of the users that may connect, in addition to root and the user that runs the simulator. Defaults to an
+    /// empty list. This corresponds to <c>uidgid</c> in corosync.conf(5).
     /// </summary>
     /// <remarks>
-    /// If a client sends bad data or damages its rings, only its own connection ends. There is one exception, which
-    /// cannot be checked. Over shared memory, the files of a connection belong to its client, as with corosync. If the
-    /// client shortens these files, SIGBUS kills the simulator's process. Over sockets, the same is true for the
-    /// control file. So allow only users that you trust not to do that.
+    /// <para>
+    /// Allow only users that you trust, because a client can crash the simulator's process. As with corosync, the
+    /// shared-memory files of a connection belong to the client. If the client truncates one of these files, SIGBUS
+    /// kills the simulator's process, and no check can prevent that. The socket transport has the same risk, because it
+    /// also uses a shared control file.
+    /// </para>
+    /// <para>If a client only sends invalid data or corrupts its ring buffers, no other connection is affected.</para>
     /// </remarks>
     public IReadOnlyCollection<uint> AllowedUserIds { get; init; } = [];
 
     /// <summary>
-    /// Groups whose users may connect, in addition to root's group. Supplementary groups do not count. Defaults to
-    /// none. Source: corosync.conf(5), <c>uidgid</c>.
+    /// The ids of the groups whose users may connect, in addition to root's group. A client's supplementary groups do
+    /// not count. Defaults to an empty list. This corresponds to <c>uidgid</c> in corosync.conf(5).
     /// </summary>
     public IReadOnlyCollection<uint> AllowedGroupIds { get; init; } = [];
 
     /// <summary>
-    /// The totem token's timeout, as cmap reports it. At least 30 ms. The other totem times are derived from it.
-    /// Defaults to <see langword="null"/>: corosync's own default, which is 3 s plus 650 ms for each node beyond two.
-    /// The simulator itself does not wait for it, because a change of membership takes no time.
+    /// The totem token timeout that the simulator reports to clients. In a real cluster, this timeout decides when a
+    /// silent node counts as lost. Defaults to <see langword="null"/>, which means corosync's default of 3 s plus
+    /// 650 ms for each node beyond two. Must be between 30 ms and one day.
     /// </summary>
-    /// <remarks>Source: corosync.conf(5), <c>token</c> and <c>token_coefficient</c>.</remarks>
+    /// <remarks>
+    /// <para>
+    /// The simulator derives the other totem timeouts from this value. It does not wait for any of them, because
+    /// simulated membership changes are immediate.
+    /// </para>
+    /// <para>See <c>token</c> and <c>token_coefficient</c> in corosync.conf(5).</para>
+    /// </remarks>
     public TimeSpan? TokenTimeout { get; init; }
 
     /// <summary>
-    /// The clock for the totem token, whose rounds cmap counts. Defaults to <see cref="TimeProvider.System"/>.
+    /// The clock for the simulator's statistics, such as how often the totem token has circulated and how long corosync
+    /// has hung. Defaults to <see cref="TimeProvider.System"/>.
     /// </summary>
     /// <remarks>
-    /// Stopping this clock does not end a lease, because a lease rests on group messages, which need no clock. To end a
-    /// lease, call <see cref="SimulatedCluster.Freeze"/>.
+    /// Stopping this clock does not make a client's lease expire. Clients renew their leases by sending messages
+    /// through the simulator, which delivers them regardless of this clock. To make a lease expire, call
+    /// <see cref="SimulatedCluster.Freeze"/>.
     /// </remarks>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
