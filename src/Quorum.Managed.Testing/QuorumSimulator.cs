@@ -5,22 +5,28 @@ using Quorum.Managed.Protocol.Cmap;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// Runs corosync's services quorum, votequorum, cmap, cfg and cpg in this process. Real clients, including native
-/// libraries and corosync's own tools, connect with the real wire protocol and see one node of a
-/// <see cref="SimulatedCluster"/>.
+/// Simulates corosync on one node of a <see cref="SimulatedCluster"/>, inside this process. Clients connect to it with
+/// the real wire protocol, so native libraries and corosync's own tools also work with it.
 /// </summary>
 /// <remarks>
-/// <para>It runs on Linux only. It needs neither corosync nor root.</para>
 /// <para>
-/// All members may be used from any thread. The simulator has no thread of its own. Its files appear in /dev/shm, as
-/// those of the real daemon do. They are removed when a client goes away and when the simulator is disposed.
+/// The simulator runs only on Linux, and needs neither corosync nor root. It has no thread of its own, and all members
+/// are thread-safe.
 /// </para>
 /// <para>
-/// The other services listen at addresses next to <see cref="Address"/>, where clients look for them. cmap's
-/// configuration map has the keys that clients read: the cluster's name, nodes, members, votes and totem times. Its
-/// statistics map has the token's counter, the links, and when the daemon was suspended. The token's counter grows with
-/// the clock of the options while the node is up, not frozen and not hung. Clients can only write the keys
-/// <c>stats.clear.*</c>, and cannot stop the node through cfg.
+/// Like corosync, it creates files in /dev/shm for each connection. They are removed when the client disconnects or the
+/// simulator is disposed.
+/// </para>
+/// <para>
+/// It provides the services quorum, votequorum, cmap (keys and statistics), cfg (nodes and links) and cpg (group
+/// messages). The quorum service listens at <see cref="Address"/>, and clients derive the addresses of the other
+/// services from that address. Clients cannot stop the node through cfg.
+/// </para>
+/// <para>
+/// cmap provides the cluster's name, nodes, members, votes and totem timeouts. Its statistics show the links, the times
+/// when corosync was paused, and a counter of totem tokens. That counter grows with
+/// <see cref="QuorumSimulatorOptions.TimeProvider"/> while the node is up and is neither frozen nor hung. The only keys
+/// that clients can write are <c>stats.clear.*</c>.
 /// </para>
 /// </remarks>
 public sealed class QuorumSimulator : IAsyncDisposable
@@ -30,42 +36,56 @@ public sealed class QuorumSimulator : IAsyncDisposable
 
     private QuorumSimulator(SimulatorServer server) => _server = server;
 
-    /// <summary>The cluster to which the simulator's node belongs. Its methods change what the clients see.</summary>
+    /// <summary>
+    /// The cluster to which the simulated node belongs. Call the cluster's methods to change what clients see.
+    /// </summary>
     public SimulatedCluster Cluster => _server.Cluster;
 
-    /// <summary>The number of the node that the simulator serves.</summary>
+    /// <summary>The id of the node whose corosync is simulated.</summary>
     public uint Node => _server.Options.Node;
 
-    /// <summary>The address at which the simulator listens while its node is up.</summary>
+    /// <summary>The address at which the simulator's quorum service listens while the simulated node is up.</summary>
     public IpcAddress Address => _server.Address;
 
     /// <summary>
-    /// The address as text: <c>abstract:NAME</c> or <c>unix:PATH</c>. The environment variable QUORUM_ENDPOINT, the
-    /// command line and QuorumEndpoint.Parse take it in this form.
+    /// The simulator's address as text, in the form <c>abstract:NAME</c> or <c>unix:PATH</c>. You can pass it to
+    /// <c>QuorumEndpoint.Parse</c>, on the command line, or in the environment variable QUORUM_ENDPOINT.
     /// </summary>
     public string Endpoint => Address.ToString();
 
     /// <summary>
-    /// The address of cmap, next to <see cref="Address"/>, where clients look for it. Null while the node is down, and
-    /// if that address cannot be used or is taken. The quorum service also works without cmap.
+    /// The address at which the simulator provides cmap, corosync's service for configuration keys and statistics, or
+    /// <see langword="null"/> if cmap is not available.
     /// </summary>
+    /// <remarks>
+    /// The address is derived from <see cref="Address"/>, in the same way as clients derive it. cmap is not available
+    /// while the node is down. It is also not available if its address is already in use or cannot be used, but the
+    /// quorum service still works in that case.
+    /// </remarks>
     public IpcAddress? CmapAddress => Cluster.Locked(() => _server.CmapAddress);
 
-    /// <summary>The number of clients of the quorum service that are connected now.</summary>
+    /// <summary>The number of clients that are currently connected to the quorum service.</summary>
     public int ConnectionCount => Cluster.Locked(() => _server.QuorumService.Sessions.Length);
 
-    /// <summary>The number of events that wait in memory for clients whose event ring or socket is full.</summary>
+    /// <summary>
+    /// The number of notifications that the quorum service has not yet been able to send. Notifications wait in memory
+    /// while a client's ring buffer or socket is full, and while <see cref="SimulatorFault.Hang"/> is in effect.
+    /// </summary>
     public long QueuedEvents => Cluster.Locked(
         () => _server.QuorumService.Sessions.Sum(static session => (long)session.QueuedEvents));
 
-    /// <summary>Starts a simulator. If its node is up, clients can connect when the method returns.</summary>
+    /// <summary>
+    /// Starts a simulator. If the simulated node is up, clients can connect as soon as this method returns.
+    /// </summary>
     /// <param name="options">
-    /// What to serve. Defaults to node 1 of a cluster of three, shared memory, and an abstract address that is unique
-    /// on this machine.
+    /// The options, or <see langword="null"/> for the defaults. By default, the simulator is node 1 of a cluster of
+    /// three, uses shared memory, and listens at an abstract socket name that is unique on this machine.
     /// </param>
-    /// <returns>The simulator. The caller disposes it.</returns>
-    /// <exception cref="ArgumentException">An option has a wrong value, or the cluster has no such node.</exception>
-    /// <exception cref="IOException">The address is taken.</exception>
+    /// <returns>The running simulator, which the caller must dispose.</returns>
+    /// <exception cref="ArgumentException">
+    /// An option is not valid, or the cluster does not have the node that the options specify.
+    /// </exception>
+    /// <exception cref="IOException">The address is already in use.</exception>
     /// <exception cref="PlatformNotSupportedException">The system is not Linux.</exception>
     public static QuorumSimulator Start(QuorumSimulatorOptions? options = null)
     {
@@ -83,14 +103,18 @@ public sealed class QuorumSimulator : IAsyncDisposable
     }
 
     /// <summary>
-    /// Makes the simulator misbehave until the result is disposed, or for the number of times that the fault says.
+    /// Makes the simulator misbehave until you dispose the returned object. A fault that was limited with
+    /// <see cref="SimulatorFault.Times"/> also ends when it has occurred that many times.
     /// </summary>
     /// <param name="fault">
-    /// What goes wrong. <see cref="SimulatorFault.Hang"/> and <see cref="SimulatorFault.FlowControl"/> affect the whole
-    /// daemon, and <see cref="SimulatorFault.AnswerError"/> affects every service. Every other fault affects only the
-    /// quorum service.
+    /// The fault to simulate. <see cref="SimulatorFault.Hang"/>, <see cref="SimulatorFault.FlowControl"/> and
+    /// <see cref="SimulatorFault.AnswerError"/> apply to all services of this simulator. The other faults apply only to
+    /// connections to the quorum service.
     /// </param>
-    /// <returns>Disposing the result lifts the fault. It does nothing if the fault is no longer in effect.</returns>
+    /// <returns>
+    /// An object that ends the fault when you dispose it. If the fault has already ended, disposing the object does
+    /// nothing.
+    /// </returns>
     /// <exception cref="ArgumentNullException"><paramref name="fault"/> is null.</exception>
     public IDisposable Inject(SimulatorFault fault)
     {
@@ -98,9 +122,15 @@ public sealed class QuorumSimulator : IAsyncDisposable
         return _server.Faults.Add(fault);
     }
 
-    /// <summary>Sets an additional key in cmap's configuration map, and notifies the clients that track it.</summary>
-    /// <param name="key">The key, 1 to 255 bytes in UTF-8, without a NUL.</param>
-    /// <param name="value">The value, at most 16384 bytes. Null removes a key that this method has set.</param>
+    /// <summary>
+    /// Sets a configuration key that clients can read through corosync's cmap service, and notifies the clients that
+    /// track the key.
+    /// </summary>
+    /// <param name="key">The key's name, which must be 1 to 255 bytes long in UTF-8 and must not contain a NUL.</param>
+    /// <param name="value">
+    /// The value, of at most 16385 bytes, or <see langword="null"/> to remove a key that this method has set. Clients
+    /// can read a text value only if it has at most 16384 bytes.
+    /// </param>
     /// <exception cref="ArgumentException">The key or the value is not valid.</exception>
     public void SetKey(string key, CmapValue? value)
     {
@@ -117,8 +147,10 @@ public sealed class QuorumSimulator : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends the present quorum state many times to every client that tracks.</summary>
-    /// <param name="count">The number of notifications, 0 and up.</param>
+    /// <summary>
+    /// Sends many identical notifications of the current quorum state to each client that tracks quorum changes.
+    /// </summary>
+    /// <param name="count">The number of notifications for each client. Must not be negative.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is negative.</exception>
     public void Flood(int count)
     {
@@ -130,8 +162,8 @@ public sealed class QuorumSimulator : IAsyncDisposable
     }
 
     /// <summary>
-    /// Disconnects all clients, stops listening, and removes all files, including those that a killed node left behind.
-    /// May be called more than once.
+    /// Disconnects all clients, stops listening, and removes the simulator's files, including those that a killed node
+    /// left behind. You can call this method more than once.
     /// </summary>
     /// <returns>A task that completes when the connections have ended and the files are gone.</returns>
     public ValueTask DisposeAsync() => _server.DisposeAsync();

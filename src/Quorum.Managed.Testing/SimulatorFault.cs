@@ -3,12 +3,13 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// Something that a <see cref="QuorumSimulator"/> does wrong on purpose. <see cref="QuorumSimulator.Inject"/> puts it
-/// into effect.
+/// A fault that a <see cref="QuorumSimulator"/> can simulate, such as a slow answer or a refused connection. Create a
+/// fault with one of the static methods, and pass it to <see cref="QuorumSimulator.Inject"/>.
 /// </summary>
 /// <remarks>
-/// Immutable. A fault stays in effect until it is lifted, or for as many occasions as <see cref="Times"/> says. Several
-/// faults can be in effect at once.
+/// This type is immutable. A fault stays in effect until you dispose the result of
+/// <see cref="QuorumSimulator.Inject"/>, or until it has occurred as often as you specified with <see cref="Times"/>.
+/// Several faults can be in effect at once.
 /// </remarks>
 public sealed record SimulatorFault
 {
@@ -25,156 +26,216 @@ public sealed record SimulatorFault
     // int.MaxValue means until the fault is lifted.
     internal int Count { get; private init; } = int.MaxValue;
 
-    /// <summary>Refuses each connection with an error number.</summary>
+    /// <summary>Creates a fault in which the quorum service refuses each new connection with an error number.</summary>
     /// <param name="errno">
-    /// The error number, above 0: 11 EAGAIN (the daemon is starting), 13 EACCES (the client is not allowed), 24 EMFILE,
-    /// 28 ENOSPC, 38 ENOSYS, or any other.
+    /// Any positive Linux error number. Examples are 11 (EAGAIN, corosync is starting), 13 (EACCES, the client is not
+    /// allowed), 24 (EMFILE), 28 (ENOSPC) and 38 (ENOSYS).
     /// </param>
     /// <returns>The fault.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="errno"/> is not above 0.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="errno"/> is zero or negative.</exception>
     public static SimulatorFault Refuse(int errno) =>
         new(FaultKind.Refuse) { Number = Positive(errno, nameof(errno)) };
 
-    /// <summary>Accepts connections and never answers their handshakes.</summary>
+    /// <summary>
+    /// Creates a fault in which the quorum service accepts new connections but never answers their handshakes.
+    /// </summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault SilentHandshake() => new(FaultKind.SilentHandshake);
 
-    /// <summary>Answers handshakes late.</summary>
-    /// <param name="delay">The time between the request and the answer.</param>
+    /// <summary>
+    /// Creates a fault in which the quorum service answers the handshake of each new connection late.
+    /// </summary>
+    /// <param name="delay">How long the simulator waits before it answers a handshake.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault SlowHandshake(TimeSpan delay) => new(FaultKind.SlowHandshake) { Delay = delay };
 
-    /// <summary>Sends other bytes instead of the answer to the handshake, and nothing after them.</summary>
-    /// <param name="bytes">The bytes. 12328 of them have the size of an answer.</param>
+    /// <summary>
+    /// Creates a fault in which the quorum service answers each handshake with the specified bytes, and sends nothing
+    /// after them.
+    /// </summary>
+    /// <param name="bytes">The bytes to send instead of the answer. A valid answer is 12328 bytes long.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault GarbageHandshake(ReadOnlyMemory<byte> bytes) =>
         new(FaultKind.GarbageHandshake) { Bytes = bytes.ToArray() };
 
-    /// <summary>Closes the connection in the middle of the answer to the handshake.</summary>
-    /// <param name="bytes">The number of bytes of the answer that are sent before, 0 to 12327.</param>
+    /// <summary>
+    /// Creates a fault in which the quorum service sends only the beginning of its answer to each handshake, and then
+    /// closes the connection.
+    /// </summary>
+    /// <param name="bytes">
+    /// How many bytes of the answer are sent before the connection is closed. The complete answer is 12328 bytes long,
+    /// so use 0 to 12327.
+    /// </param>
     /// <returns>The fault.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bytes"/> is negative.</exception>
     public static SimulatorFault TruncateHandshake(int bytes) =>
         new(FaultKind.TruncateHandshake) { Number = NotNegative(bytes, nameof(bytes)) };
 
     /// <summary>
-    /// Claims that the rings are larger than their data files. A client that does not check this dies of SIGBUS. Has an
-    /// effect with shared memory only.
+    /// Creates a fault in which the ring buffers of each new connection to the quorum service claim to be larger than
+    /// their files. A client that does not check the size is killed by SIGBUS. This fault has no effect on the socket
+    /// transport.
     /// </summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault ShortRingFiles() => new(FaultKind.ShortRingFiles) { Number = 1 << 20 };
 
-    /// <summary>
-    /// Handles each request late. If the delay is longer than the client's time limit, the answer arrives when the
-    /// client has given up. Together with <see cref="Times"/>, this tests that the client does not mistake the late
-    /// answer for the answer to its next request.
-    /// </summary>
-    /// <param name="delay">The time before the simulator handles a request.</param>
+    /// <summary>Creates a fault in which the quorum service handles each request late.</summary>
+    /// <param name="delay">How long the simulator waits before it handles a request.</param>
     /// <returns>The fault.</returns>
+    /// <remarks>
+    /// If the delay is longer than the client's timeout, the answer arrives after the client has stopped waiting.
+    /// Combine such a delay with <see cref="Times"/> to test that the client does not mistake the late answer for the
+    /// answer to its next request.
+    /// </remarks>
     public static SimulatorFault Slow(TimeSpan delay) => new(FaultKind.Slow) { Delay = delay };
 
     /// <summary>
-    /// Stops the service, as SIGSTOP would stop the daemon. Until the fault is lifted, handshakes and requests are not
-    /// answered, and events wait. If that takes more than 0.8 of the token's timeout, cmap has a new entry
-    /// <c>stats.schedmiss.0</c> when the fault is lifted.
+    /// Creates a fault in which the simulated corosync hangs, as if it had received SIGSTOP. Until the fault ends, no
+    /// service answers handshakes or requests, and notifications are held back.
     /// </summary>
     /// <returns>The fault.</returns>
+    /// <remarks>
+    /// <para>
+    /// The node remains a member of the cluster. To make the other nodes lose it, also call
+    /// <see cref="SimulatedCluster.Freeze"/>.
+    /// </para>
+    /// <para>
+    /// If the hang lasts longer than 80% of the totem token timeout, the simulator records it afterwards under
+    /// <c>stats.schedmiss.0</c>, in corosync's statistics of its own pauses.
+    /// </para>
+    /// </remarks>
     public static SimulatorFault Hang() => new(FaultKind.Hang);
 
-    /// <summary>Reads requests and does not answer them.</summary>
+    /// <summary>Creates a fault in which the quorum service reads requests but never answers them.</summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault NoAnswer() => new(FaultKind.NoAnswer);
 
     /// <summary>
-    /// Answers the requests of every service with an error and without a body. The requests have no effect.
+    /// Creates a fault in which every service answers requests with an error, and does not carry them out. The answers
+    /// consist only of a header.
     /// </summary>
     /// <remarks>
-    /// Two requests are not affected: a message to a group, which has no answer, and the question by which a client
-    /// rules out corosync 2.x while it connects. With <see cref="Times"/>, each service counts its own requests, and
-    /// the fault ends when the quorum service has reached the count. The client treats the error as it would treat
-    /// corosync's: for example, <see cref="CorosyncError.InvalidParam"/> at a connect means that model V1 is missing.
+    /// <para>
+    /// The client treats the error as if it came from corosync. For example, if a client gets
+    /// <see cref="CorosyncError.InvalidParam"/> while it connects, it concludes that corosync does not support quorum
+    /// model V1.
+    /// </para>
+    /// <para>
+    /// Two kinds of request are not affected. One is a message to a group, because it has no answer. The other is the
+    /// request with which a connecting client checks that the server is not corosync 2.x.
+    /// </para>
+    /// <para>
+    /// If you limit the fault with <see cref="Times"/>, each service counts its own requests. The fault ends for all
+    /// services when the quorum service has reached the limit.
+    /// </para>
     /// </remarks>
-    /// <param name="error">The error, for example <see cref="CorosyncError.TryAgain"/>.</param>
+    /// <param name="error">The error to answer with, for example <see cref="CorosyncError.TryAgain"/>.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerError(CorosyncError error) => new(FaultKind.AnswerError) { Number = (int)error };
 
     /// <summary>
-    /// Sends only the first bytes of each answer. The size in the header stays that of the whole answer.
+    /// Creates a fault in which the quorum service sends only the beginning of each answer. The header still contains
+    /// the size of the complete answer.
     /// </summary>
-    /// <param name="bytes">The number of bytes that are sent, 0 and up.</param>
+    /// <param name="bytes">How many bytes of each answer are sent. Must not be negative.</param>
     /// <returns>The fault.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bytes"/> is negative.</exception>
     public static SimulatorFault TruncateAnswer(int bytes) =>
         new(FaultKind.TruncateAnswer) { Number = NotNegative(bytes, nameof(bytes)) };
 
-    /// <summary>Puts a wrong size into the header of each answer.</summary>
+    /// <summary>
+    /// Creates a fault in which the quorum service writes a wrong size into the header of each answer.
+    /// </summary>
     /// <param name="size">The wrong size, in bytes.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerSize(int size) => new(FaultKind.AnswerSize) { Number = size };
 
-    /// <summary>Puts a wrong id into the header of each answer.</summary>
+    /// <summary>
+    /// Creates a fault in which the quorum service writes a wrong message id into the header of each answer.
+    /// </summary>
     /// <param name="id">The wrong id.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerId(int id) => new(FaultKind.AnswerId) { Number = id };
 
     /// <summary>
-    /// Commits answers to the ring with a wrong magic. No answer can follow on the same connection. Has an effect with
-    /// shared memory only.
+    /// Creates a fault in which the quorum service corrupts the client's ring buffer by storing each answer with a
+    /// wrong magic number. That number normally marks an entry in the ring buffer as complete.
     /// </summary>
-    /// <param name="magic">The wrong magic.</param>
+    /// <param name="magic">The wrong magic number. Defaults to 0xDEADBEEF.</param>
     /// <returns>The fault.</returns>
+    /// <remarks>
+    /// After a corrupt answer, the connection cannot deliver any further answers. This fault has no effect on the
+    /// socket transport.
+    /// </remarks>
     public static SimulatorFault ChunkMagic(uint magic = 0xDEADBEEF) => new(FaultKind.ChunkMagic) { Number = magic };
 
     /// <summary>
-    /// Commits answers to the ring with a wrong chunk size. No answer can follow on the same connection. Has an effect
-    /// with shared memory only.
+    /// Creates a fault in which the quorum service corrupts the client's ring buffer by storing each answer in an entry
+    /// whose size field is wrong.
     /// </summary>
     /// <param name="size">The wrong size, in bytes.</param>
     /// <returns>The fault.</returns>
+    /// <remarks>
+    /// After a corrupt answer, the connection cannot deliver any further answers. This fault has no effect on the
+    /// socket transport.
+    /// </remarks>
     public static SimulatorFault ChunkSize(uint size) => new(FaultKind.ChunkSize) { Number = size };
 
     /// <summary>
-    /// Sends each answer twice. The client finds the second one where it expects the answer to its next request.
+    /// Creates a fault in which the quorum service sends each answer twice. The client finds the duplicate where it
+    /// expects the answer to its next request.
     /// </summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerTwice() => new(FaultKind.AnswerTwice);
 
     /// <summary>
-    /// Tells clients to hold their requests, as the daemon does while the membership changes. Requests that still
-    /// arrive wait until the fault is lifted.
+    /// Creates a fault in which every service tells its clients to hold back their requests, as corosync does during a
+    /// membership change. Requests that arrive anyway are handled when the fault ends.
     /// </summary>
-    /// <param name="value">The flow control word that clients read: 1 or 2.</param>
+    /// <param name="value">
+    /// The flow control value that clients read, which is normally 1 or 2. Defaults to 1. Must be greater than zero.
+    /// </param>
     /// <returns>The fault.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="value"/> is not above 0.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="value"/> is zero or negative.</exception>
     public static SimulatorFault FlowControl(int value = 1) =>
         new(FaultKind.FlowControl) { Number = Positive(value, nameof(value)) };
 
-    /// <summary>Closes the connection cleanly when a request arrives, instead of answering the request.</summary>
+    /// <summary>
+    /// Creates a fault in which the quorum service closes a connection cleanly when it receives a request, instead of
+    /// answering.
+    /// </summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault Disconnect() => new(FaultKind.Disconnect);
 
-    /// <summary>Kills the node when a request arrives, as <see cref="SimulatedCluster.Kill"/> does.</summary>
+    /// <summary>
+    /// Creates a fault in which the simulated corosync dies when its quorum service receives a request, as if you had
+    /// called <see cref="SimulatedCluster.Kill"/>.
+    /// </summary>
     /// <returns>The fault.</returns>
     public static SimulatorFault Die() => new(FaultKind.Die);
 
     /// <summary>
-    /// Returns the same fault, limited to a number of occasions. An occasion is a connection or a request, whichever
-    /// the fault is about.
+    /// Returns a copy of this fault that ends by itself after it has affected the specified number of connections or
+    /// requests.
     /// </summary>
     /// <param name="count">
-    /// The number of occasions, 1 and up. <see cref="Hang"/> and <see cref="FlowControl"/> ignore it and last until
-    /// they are lifted.
+    /// How many times the fault occurs. Must be at least 1. Faults that occur while a client connects count
+    /// connections, and the other faults count requests.
     /// </param>
-    /// <returns>The fault.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is below 1.</exception>
+    /// <returns>The limited copy of the fault.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
+    /// <remarks>
+    /// <see cref="Hang"/> and <see cref="FlowControl"/> ignore this limit. They last until you dispose the result of
+    /// <see cref="QuorumSimulator.Inject"/>.
+    /// </remarks>
     public SimulatorFault Times(int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
         return this with { Count = count };
     }
 
-    /// <summary>Gets the name of the fault.</summary>
-    /// <returns>For example <c>Slow</c>.</returns>
+    /// <summary>Returns the name of the fault.</summary>
+    /// <returns>The name, for example <c>Slow</c>.</returns>
     public override string ToString() => Kind.ToString();
 
     private static int Positive(int value, string name)

@@ -4,51 +4,60 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// A simulator for each node of a cluster, in one process. Each has its own address, so that a test can see both sides
-/// of a partition at the same time.
+/// Runs one <see cref="QuorumSimulator"/> for each node of a cluster, all in this process. Each simulator has its own
+/// address, so a test can see both sides of a network partition at the same time.
 /// </summary>
-/// <remarks>All members may be used from any thread.</remarks>
+/// <remarks>All members are thread-safe.</remarks>
 public sealed class SimulatorGroup : IAsyncDisposable
 {
     private readonly SortedDictionary<uint, QuorumSimulator> _simulators = [];
 
     private SimulatorGroup(SimulatedCluster cluster) => Cluster = cluster;
 
-    /// <summary>The cluster that all simulators of the group serve.</summary>
+    /// <summary>
+    /// The cluster that the group's simulators share. Call the cluster's methods to change what clients see.
+    /// </summary>
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>All simulators in the order of their nodes' numbers.</summary>
+    /// <summary>All simulators of the group, ordered by node id.</summary>
     public IReadOnlyCollection<QuorumSimulator> Simulators => _simulators.Values;
 
-    /// <summary>The simulator of one node.</summary>
-    /// <param name="node">The node's number.</param>
+    /// <summary>Gets the simulator of the specified node.</summary>
+    /// <param name="node">The node's id.</param>
     /// <exception cref="KeyNotFoundException">The cluster has no such node.</exception>
     public QuorumSimulator this[uint node] => _simulators[node];
 
-    /// <summary>Starts a cluster of nodes 1 to <paramref name="nodes"/>, with one vote each.</summary>
-    /// <param name="nodes">1 to 384.</param>
+    /// <summary>
+    /// Creates a cluster with the nodes 1 to <paramref name="nodes"/>, which have one vote each, and starts a simulator
+    /// for each node.
+    /// </summary>
+    /// <param name="nodes">The number of nodes. Must be between 1 and 384.</param>
     /// <param name="transport">
     /// How clients exchange messages with the simulators. Defaults to <see cref="IpcConnectionType.SharedMemory"/>.
     /// </param>
-    /// <returns>The group. The caller disposes it.</returns>
-    /// <exception cref="ArgumentException">An argument has a wrong value.</exception>
+    /// <returns>The running group, which the caller must dispose.</returns>
+    /// <exception cref="ArgumentException">An argument is out of range.</exception>
     /// <exception cref="PlatformNotSupportedException">The system is not Linux.</exception>
     public static SimulatorGroup Start(int nodes, IpcConnectionType transport = IpcConnectionType.SharedMemory) =>
         Start(new SimulatedCluster(nodes), new QuorumSimulatorOptions { Transport = transport });
 
     /// <summary>Starts a simulator for each node of a cluster.</summary>
-    /// <param name="cluster">The cluster.</param>
+    /// <param name="cluster">The cluster to simulate.</param>
     /// <param name="options">
-    /// The options that all simulators share. The group sets the cluster and the node. It appends <c>-NODE</c> to an
-    /// address. Without an address each simulator gets a unique one. Use an abstract address or none, but not a path.
-    /// Paths are in the same directory, so each node would have its own quorum service, but all nodes would share the
-    /// other services of the first node.
+    /// The options for all simulators. The group replaces their <c>Cluster</c> and <c>Node</c>. If you set
+    /// <c>Address</c>, each simulator listens at that address followed by a hyphen and its node id. Otherwise each
+    /// simulator gets a unique address.
     /// </param>
-    /// <returns>The group. The caller disposes it.</returns>
+    /// <returns>The running group, which the caller must dispose.</returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    /// <exception cref="ArgumentException">An option has a wrong value.</exception>
-    /// <exception cref="IOException">An address is taken.</exception>
+    /// <exception cref="ArgumentException">An option is not valid.</exception>
+    /// <exception cref="IOException">An address is already in use.</exception>
     /// <exception cref="PlatformNotSupportedException">The system is not Linux.</exception>
+    /// <remarks>
+    /// If you set <see cref="QuorumSimulatorOptions.Address"/>, use an abstract name and not a path. With a path, all
+    /// sockets are in one directory. Each node then has its own quorum service, but the clients of every node reach the
+    /// first node's other services.
+    /// </remarks>
     public static SimulatorGroup Start(SimulatedCluster cluster, QuorumSimulatorOptions options)
     {
         ArgumentNullException.ThrowIfNull(cluster);
@@ -76,7 +85,7 @@ public sealed class SimulatorGroup : IAsyncDisposable
         }
     }
 
-    /// <summary>Disposes all simulators. May be called more than once.</summary>
+    /// <summary>Disposes all simulators of the group. You can call this method more than once.</summary>
     /// <returns>A task that completes when all simulators are disposed.</returns>
     public async ValueTask DisposeAsync()
     {

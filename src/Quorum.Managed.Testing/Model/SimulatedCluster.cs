@@ -4,28 +4,36 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// A cluster that exists in this process only: nodes with votes, memberships with ring ids, partitions, and quorum as
-/// votequorum counts it. A <see cref="QuorumSimulator"/> serves one node's view of the cluster to clients. Several
-/// simulators can share a cluster, each for a node of its own.
+/// An in-memory model of a corosync cluster, in which your test can start, stop and partition nodes. It calculates
+/// memberships and quorum as corosync does.
 /// </summary>
 /// <remarks>
-/// All members may be used from any thread. Each call is one change. When the call returns, the notifications of that
-/// change are on their way to the clients, in the right order.
+/// <para>
+/// Clients connect to a <see cref="QuorumSimulator"/>, which shows them the cluster as one node sees it. Several
+/// simulators can share a cluster, each for a different node.
+/// </para>
+/// <para>
+/// All members are thread-safe, and each call is one atomic change. When a call returns, its notifications have been
+/// sent or queued in the right order, but clients may not have received them yet.
+/// </para>
 /// </remarks>
 public sealed class SimulatedCluster
 {
     private readonly ClusterMembership _membership;
 
-    /// <summary>Creates a cluster whose nodes are all up and see each other.</summary>
-    /// <param name="nodes">1 to 384 nodes with different numbers.</param>
+    /// <summary>Creates a cluster in which all nodes are up and can reach each other.</summary>
+    /// <param name="nodes">The nodes. There must be 1 to 384 of them, each with a different id.</param>
     /// <param name="quorumType">
-    /// Defaults to <see cref="QuorumType.Set"/>, which counts votes. <see cref="QuorumType.Free"/> has no quorum
-    /// provider, and the cluster is always quorate.
+    /// How quorum is decided. Defaults to <see cref="QuorumType.Set"/>, which counts votes. With
+    /// <see cref="QuorumType.Free"/>, the cluster has no quorum provider and is always quorate.
     /// </param>
     /// <exception cref="ArgumentNullException"><paramref name="nodes"/> is null.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="quorumType"/> is not a quorum type.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// <paramref name="quorumType"/> is not a valid quorum type.
+    /// </exception>
     /// <exception cref="ArgumentException">
-    /// There is no node, there are more than 384, a number is 0 or used twice, or votes are negative.
+    /// The number of nodes is out of range, a node id is 0 or is used twice, or a node's votes or addresses are not
+    /// valid. A node must have 1 to 8 addresses. Votes must not be negative, and their sum must not exceed one billion.
     /// </exception>
     public SimulatedCluster(IEnumerable<SimulatedNode> nodes, QuorumType quorumType = QuorumType.Set)
     {
@@ -46,42 +54,55 @@ public sealed class SimulatedCluster
         Nodes = [.. _membership.Nodes];
     }
 
-    /// <summary>Makes a cluster of nodes 1 to <paramref name="count"/>, with one vote each, all up.</summary>
-    /// <param name="count">1 to 384.</param>
-    /// <exception cref="ArgumentException"><paramref name="count"/> is below 1 or above 384.</exception>
+    /// <summary>
+    /// Creates a cluster with the nodes 1 to <paramref name="count"/>, which are all up and have one vote each.
+    /// </summary>
+    /// <param name="count">The number of nodes. Must be between 1 and 384.</param>
+    /// <exception cref="ArgumentException"><paramref name="count"/> is less than 1 or greater than 384.</exception>
     public SimulatedCluster(int count)
         : this(Enumerable.Range(1, Math.Max(0, count)).Select(static id => new SimulatedNode((uint)id)))
     {
     }
 
     /// <summary>The name of the cluster. Defaults to <c>simulated</c>.</summary>
-    /// <remarks>Source: corosync.conf(5), <c>cluster_name</c>.</remarks>
+    /// <remarks>This corresponds to <c>cluster_name</c> in corosync.conf(5).</remarks>
     public string ClusterName { get; init; } = "simulated";
 
-    /// <summary>How votes become quorum. Defaults to votequorum's defaults.</summary>
-    /// <exception cref="ArgumentException">A value is wrong, or does not fit the nodes.</exception>
-    /// <remarks>Source: votequorum(5).</remarks>
+    /// <summary>
+    /// The options that decide which nodes are quorate, as in the <c>quorum</c> section of corosync.conf. Defaults to
+    /// corosync's own defaults, which require a majority of the votes.
+    /// </summary>
+    /// <exception cref="ArgumentException">
+    /// An option is not valid, or cannot be used with this cluster's nodes or with another option.
+    /// </exception>
+    /// <remarks>See votequorum(5).</remarks>
     public SimulatedQuorum Quorum
     {
         get => _membership.Quorum.Options;
         init => _membership.Configure(value);
     }
 
-    /// <summary>Whether votes are counted.</summary>
+    /// <summary>
+    /// Whether the cluster counts votes (<see cref="QuorumType.Set"/>) or is always quorate
+    /// (<see cref="QuorumType.Free"/>).
+    /// </summary>
     public QuorumType QuorumType => _membership.Quorum.Type;
 
-    /// <summary>All nodes of the node list in the order of their numbers, whether they are up or down.</summary>
+    /// <summary>The ids of all configured nodes in ascending order, including the nodes that are down.</summary>
     public IReadOnlyList<NodeId> Nodes { get; }
 
     /// <summary>
-    /// The number of votes that a partition needs more than half of. Defaults to the sum of all nodes' votes. If
-    /// partitions expect different numbers, as they can with <see cref="SimulatedQuorum.LastManStanding"/>, it is the
-    /// largest one.
+    /// The total number of votes that the cluster expects. A group of nodes normally needs more than half of these
+    /// votes to be quorate. By default, this is the sum of the votes of all nodes and of the quorum device, if there is
+    /// one.
     /// </summary>
-    /// <remarks>Source: votequorum(5), <c>expected_votes</c>.</remarks>
+    /// <remarks>
+    /// Nodes can expect different numbers, for example with <see cref="SimulatedQuorum.LastManStanding"/>. This
+    /// property then returns the largest number. See <c>expected_votes</c> in votequorum(5).
+    /// </remarks>
     public int ExpectedVotes => Locked(() => Nodes.Max(node => Find(node.Value).ExpectedVotes));
 
-    /// <summary>Whether <see cref="Partition"/> is in effect.</summary>
+    /// <summary>Whether a network partition that was created with <see cref="Partition"/> is still in effect.</summary>
     public bool IsPartitioned => Locked(() => _membership.IsPartitioned);
 
     // Protects the cluster and every server of its nodes. A change and its notifications are therefore one step. The
@@ -99,8 +120,8 @@ public sealed class SimulatedCluster
     internal IEnumerable<Service> Services =>
         Nodes.SelectMany(node => Find(node.Value).Servers).SelectMany(static server => server.Services);
 
-    /// <summary>Gets what a node sees now.</summary>
-    /// <param name="node">The node's number.</param>
+    /// <summary>Returns the membership and the quorum state as one node currently sees them.</summary>
+    /// <param name="node">The node's id.</param>
     /// <returns>The node's view.</returns>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
     public SimulatedView View(uint node) => Locked(() =>
@@ -110,66 +131,82 @@ public sealed class SimulatedCluster
     });
 
     /// <summary>
-    /// Starts a node's corosync. The node listens, forms a ring of its own and then joins the nodes of its partition.
+    /// Starts corosync on a node that is down. The node's simulator accepts connections again. The node first forms a
+    /// membership of its own, and then joins the nodes that it can reach.
     /// </summary>
-    /// <param name="node">The node's number. Nothing happens if the node is up.</param>
+    /// <param name="node">The node's id. Nothing happens if the node is already up.</param>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
-    /// <exception cref="IOException">The address of the node's simulator is taken.</exception>
+    /// <exception cref="IOException">The address of the node's simulator is already in use.</exception>
     public void Join(uint node) => Change(node, _membership.Start);
 
     /// <summary>
-    /// Shuts down a node's corosync cleanly, as SIGTERM does. Its clients are disconnected, its files are removed, and
-    /// the other nodes of its partition lose it.
+    /// Shuts down corosync on a node cleanly, as SIGTERM does. The node's clients are disconnected, its files are
+    /// removed, and the other nodes form a membership without it.
     /// </summary>
-    /// <param name="node">The node's number. Nothing happens if the node is down.</param>
+    /// <param name="node">The node's id. Nothing happens if the node is already down.</param>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
     public void Leave(uint node) => Change(node, state => _membership.Stop(state, orderly: true));
 
-    /// <summary>Kills a node's corosync, as SIGKILL does: its files and its socket stay behind.</summary>
-    /// <param name="node">The node's number. Nothing happens if the node is down.</param>
+    /// <summary>
+    /// Kills corosync on a node, as SIGKILL does. The node's clients are disconnected, and the other nodes form a
+    /// membership without it. Its shared-memory files and any socket files are left behind.
+    /// </summary>
+    /// <param name="node">The node's id. Nothing happens if the node is already down.</param>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
     /// <seealso cref="Leave"/>
     public void Kill(uint node) => Change(node, state => _membership.Stop(state, orderly: false));
 
     /// <summary>
-    /// Shuts down a node's corosync cleanly, and starts it again before the other nodes notice. Its clients are
-    /// disconnected. The other nodes get one membership in which the node has both joined and left.
+    /// Shuts down corosync on a node cleanly, and starts it again before the other nodes notice. The node's clients are
+    /// disconnected. The other nodes see a single membership change, in which the node has both left and joined.
     /// </summary>
-    /// <param name="node">The node's number. If the node is down, this is <see cref="Join"/>.</param>
+    /// <param name="node">The node's id. If the node is down, it is started as with <see cref="Join"/>.</param>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
-    /// <exception cref="IOException">The address of the node's simulator is taken.</exception>
+    /// <exception cref="IOException">The address of the node's simulator is already in use.</exception>
     public void Restart(uint node) => Change(node, _membership.Restart);
 
     /// <summary>
-    /// Freezes what a node knows. The totem token no longer reaches it, and the other nodes of its partition lose it.
-    /// Its own services keep answering with what it saw last, even if that is "quorate". A real daemon does the same
-    /// after it was suspended and resumed, until its own timers have expired. As with a real daemon, cmap gets a new
-    /// entry <c>stats.schedmiss.0</c>.
+    /// Makes a node keep reporting its last state, even if that state is "quorate", while the other nodes form a
+    /// membership without it. The node still answers requests, but it no longer receives the totem token, so its
+    /// clients' leases expire. Call <see cref="Thaw"/> to end this condition.
     /// </summary>
-    /// <param name="node">The node's number. Nothing happens if the node is down or frozen.</param>
+    /// <param name="node">The node's id. Nothing happens if the node is down or already frozen.</param>
     /// <remarks>
-    /// While a real daemon is suspended, it does not answer at all. To simulate that time, also inject
-    /// <see cref="SimulatorFault.Hang"/>. A real daemon notices the new membership within totem's consensus timeout,
-    /// and a monitor relies on that. This node notices it only after <see cref="Thaw"/>.
+    /// <para>
+    /// Real corosync gives such outdated answers when it continues after being suspended. Like corosync, the simulator
+    /// records the pause in its statistics, under <c>stats.schedmiss.0</c>.
+    /// </para>
+    /// <para>
+    /// Real corosync notices by itself that the membership has changed, and a monitor relies on that. The delay is
+    /// usually at most corosync's consensus timeout, but can be one totem token timeout longer. A frozen node does not
+    /// notice until you call <see cref="Thaw"/>.
+    /// </para>
+    /// <para>
+    /// While real corosync is suspended, it does not answer at all. To simulate that too, inject
+    /// <see cref="SimulatorFault.Hang"/>.
+    /// </para>
     /// </remarks>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
     public void Freeze(uint node) => Change(node, _membership.Freeze);
 
     /// <summary>
-    /// Ends <see cref="Freeze"/>. The node forms a ring of its own and then joins the nodes of its partition.
+    /// Returns a node to normal operation after <see cref="Freeze"/>. The node first forms a membership of its own, and
+    /// then joins the nodes that it can reach.
     /// </summary>
-    /// <param name="node">The node's number. Nothing happens if the node is not frozen.</param>
+    /// <param name="node">The node's id. Nothing happens if the node is not frozen.</param>
     /// <exception cref="ArgumentException">The cluster has no such node.</exception>
     public void Thaw(uint node) => Change(node, _membership.Thaw);
 
     /// <summary>
-    /// Cuts the links between groups of nodes. Nodes in no group stay together in a partition of their own. This
-    /// replaces an earlier partition.
+    /// Splits the network into groups of nodes that cannot reach each other. The nodes that you do not list form one
+    /// additional group. This call replaces any earlier partition.
     /// </summary>
-    /// <param name="groups">Disjoint groups of node numbers, for example <c>Partition([1, 2], [3])</c>.</param>
+    /// <param name="groups">
+    /// The node ids of each group, for example <c>Partition([1, 2], [3])</c>. A node may be listed only once.
+    /// </param>
     /// <exception cref="ArgumentNullException"><paramref name="groups"/> is null.</exception>
     /// <exception cref="ArgumentException">
-    /// The cluster has no such node, or a node is in two groups. Nothing has changed.
+    /// A listed node does not exist or is listed twice. The cluster is not changed.
     /// </exception>
     public void Partition(params IReadOnlyCollection<uint>[] groups)
     {
@@ -180,18 +217,26 @@ public sealed class SimulatedCluster
         }
     }
 
-    /// <summary>Undoes <see cref="Partition"/>: all nodes that are up see each other again.</summary>
+    /// <summary>Ends the network partition, so that all running nodes can reach each other again.</summary>
     public void Heal() => Partition();
 
     /// <summary>
-    /// Cuts one link of a node, or restores it. The memberships do not change, because totem uses another link. To
-    /// simulate a node without any link, use <see cref="Partition"/>. cfg and the statistics map show the link as not
-    /// connected, from both ends.
+    /// Disconnects or reconnects one network link of a node. The nodes at both ends report the link's new state, but
+    /// the membership does not change.
     /// </summary>
-    /// <param name="node">The node's number.</param>
-    /// <param name="link">The link's number, 0 to 7.</param>
-    /// <param name="connected">Whether the link works from now on.</param>
-    /// <exception cref="ArgumentException">The cluster has no such node, or the node no such link.</exception>
+    /// <param name="node">The node's id.</param>
+    /// <param name="link">
+    /// The link's number, from 0 to 7. A node has one link for each of its <see cref="SimulatedNode.Addresses"/>, so by
+    /// default it has only link 0.
+    /// </param>
+    /// <param name="connected">
+    /// <see langword="true"/> to reconnect the link, or <see langword="false"/> to disconnect it.
+    /// </param>
+    /// <exception cref="ArgumentException">The cluster has no such node, or the node has no such link.</exception>
+    /// <remarks>
+    /// Clients see the link's state in corosync's cfg service and in its statistics. The simulator assumes that the
+    /// node can use another link, even if you disconnect all of them. To cut a node off, use <see cref="Partition"/>.
+    /// </remarks>
     public void SetLink(uint node, int link, bool connected) => Change(node, state =>
     {
         if (link < 0 || link >= state.Addresses.Count)
@@ -203,13 +248,18 @@ public sealed class SimulatedCluster
     });
 
     /// <summary>
-    /// Sets the expected votes, as <c>corosync-quorumtool -e</c> does. Nodes whose quorum changes get a quorum
-    /// notification on the ring that they have.
+    /// Sets the total number of votes that the cluster expects, as <c>corosync-quorumtool -e</c> does. Nodes that gain
+    /// or lose quorum notify their clients. The membership does not change.
     /// </summary>
     /// <param name="votes">
-    /// 1 and up. The real tool refuses a number that would take quorum away. The simulator accepts it.
+    /// The expected votes. Must be at least 1. Unlike the real tool, the simulator also accepts a number that makes the
+    /// cluster lose quorum.
     /// </param>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="votes"/> is below 1.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="votes"/> is less than 1.</exception>
+    /// <remarks>
+    /// With <see cref="SimulatedQuorum.ExpectedVotesTracking"/> or <see cref="SimulatedQuorum.AllowDownscale"/>, this
+    /// method cannot lower the expected votes.
+    /// </remarks>
     public void SetExpectedVotes(int votes)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(votes);
@@ -220,10 +270,16 @@ public sealed class SimulatedCluster
     }
 
     /// <summary>
-    /// Makes every partition quorate, or not quorate, whatever its votes are, as a quorum device could. Nodes whose
-    /// quorum changes get a quorum notification on the ring that they have.
+    /// Forces the nodes to be quorate or not quorate regardless of their votes, on all sides of a partition. Nodes that
+    /// gain or lose quorum notify their clients. The membership does not change.
     /// </summary>
-    /// <param name="quorate">The state from now on. Null counts the votes again.</param>
+    /// <param name="quorate">
+    /// The state to force from now on, or <see langword="null"/> to let the votes decide again.
+    /// </param>
+    /// <remarks>
+    /// In a real cluster, a quorum device can cause such a change. A frozen node keeps its state, and a cluster with
+    /// <see cref="QuorumType.Free"/> always stays quorate.
+    /// </remarks>
     public void SetQuorate(bool? quorate)
     {
         lock (Mutex)
@@ -254,45 +310,54 @@ public sealed class SimulatedCluster
     }
 }
 
-/// <summary>One node of a <see cref="SimulatedCluster"/>.</summary>
-/// <param name="Id">The node's number, 1 and up.</param>
-/// <param name="Votes">The node's votes, 0 and up. Defaults to 1, as in corosync.</param>
+/// <summary>The configuration of one node of a <see cref="SimulatedCluster"/>.</summary>
+/// <param name="Id">The node's id. Must be at least 1.</param>
+/// <param name="Votes">The node's number of votes. Defaults to 1, as in corosync. Must not be negative.</param>
 /// <remarks>
-/// Immutable. The cluster checks the values. Source: corosync.conf(5), <c>nodeid</c> and <c>quorum_votes</c> of a node.
+/// This type is immutable. The cluster's constructor validates the values. They correspond to a node's <c>nodeid</c>
+/// and <c>quorum_votes</c> in corosync.conf(5).
 /// </remarks>
 public readonly record struct SimulatedNode(NodeId Id, int Votes = 1)
 {
-    /// <summary>Makes a node from a plain number.</summary>
-    /// <param name="id">The node's number, 1 and up.</param>
-    /// <param name="votes">The node's votes, 0 and up. Defaults to 1.</param>
+    /// <summary>Creates a node whose id is given as an integer instead of a <see cref="NodeId"/>.</summary>
+    /// <param name="id">The node's id. Must be at least 1.</param>
+    /// <param name="votes">The node's number of votes. Defaults to 1. Must not be negative.</param>
     public SimulatedNode(uint id, int votes = 1)
         : this(new NodeId(id), votes)
     {
     }
 
-    /// <summary>The node's name. Defaults to null, which stands for <c>node</c> followed by the number.</summary>
-    /// <remarks>Source: corosync.conf(5), <c>name</c> of a node.</remarks>
+    /// <summary>
+    /// The node's name. Defaults to <see langword="null"/>, which means a name such as <c>node1</c>, formed from the
+    /// node's id.
+    /// </summary>
+    /// <remarks>This corresponds to a node's <c>name</c> in corosync.conf(5).</remarks>
     public string? Name { get; init; }
 
     /// <summary>
-    /// The node's addresses, one for each of its links, at most 8. Defaults to null, which stands for one address that
-    /// is derived from the node's number. Nothing listens at these addresses.
+    /// The node's IP addresses, one for each of its 1 to 8 network links. Defaults to <see langword="null"/>, which
+    /// means a single address that is derived from the node's id. The addresses are only reported to clients, and
+    /// nothing listens at them.
     /// </summary>
-    /// <remarks>Source: corosync.conf(5), <c>ring0_addr</c> and its like.</remarks>
+    /// <remarks>They correspond to a node's <c>ring0_addr</c> to <c>ring7_addr</c> in corosync.conf(5).</remarks>
     public IReadOnlyList<IPAddress>? Addresses { get; init; }
 }
 
-/// <summary>What one node of a <see cref="SimulatedCluster"/> sees at one moment.</summary>
-/// <param name="Node">The node that sees this.</param>
-/// <param name="IsUp">Whether the node's corosync runs. If it does not, the rest is what the node saw last.</param>
-/// <param name="RingId">The ring id of the membership.</param>
-/// <param name="Members">The members in the order of their numbers, the node itself among them.</param>
-/// <param name="Quorate">Whether the node's partition is quorate.</param>
-/// <remarks>Immutable.</remarks>
+/// <summary>
+/// The membership and the quorum state as one node of a <see cref="SimulatedCluster"/> sees them at one moment.
+/// </summary>
+/// <param name="Node">The id of the node whose view this is.</param>
+/// <param name="IsUp">
+/// Whether corosync is running on the node. If it is not, the other properties show what the node saw last.
+/// </param>
+/// <param name="RingId">The ring id, which identifies the node's membership.</param>
+/// <param name="Members">The ids of the members in ascending order, including the node itself.</param>
+/// <param name="Quorate">Whether the node reports that it is quorate.</param>
+/// <remarks>This type is immutable.</remarks>
 public sealed record SimulatedView(NodeId Node, bool IsUp, RingId RingId, IReadOnlyList<NodeId> Members, bool Quorate)
 {
-    /// <summary>Writes the view as one line.</summary>
-    /// <returns>For example <c>node 1: 1.d [1 2 3] quorate</c>, or <c>node 1: down</c>.</returns>
+    /// <summary>Formats the view as one line of text.</summary>
+    /// <returns>A text such as <c>node 1: 1.d [1 2 3] quorate</c> or <c>node 1: down</c>.</returns>
     public override string ToString() => IsUp
         ? $"node {Node}: {RingId} [{string.Join(' ', Members)}] {(Quorate ? "quorate" : "not quorate")}"
         : $"node {Node}: down";

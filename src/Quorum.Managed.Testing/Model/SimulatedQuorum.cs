@@ -4,12 +4,12 @@ using Quorum.Managed.Ipc;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// The quorum section of corosync.conf for a <see cref="SimulatedCluster"/>: how votequorum turns votes into quorum. A
-/// new object has votequorum's defaults.
+/// The options that decide which nodes of a <see cref="SimulatedCluster"/> are quorate, as in the <c>quorum</c> section
+/// of corosync.conf. A new instance has corosync's defaults.
 /// </summary>
 /// <remarks>
-/// Immutable. If corosync would switch off an option, because it does not fit the votes or another option, the
-/// simulator does too. Source: votequorum(5), whose names the properties have.
+/// This type is immutable. Its properties are named after the options in votequorum(5). Like corosync, the simulator
+/// turns off an option that conflicts with the nodes' votes or with another option.
 /// </remarks>
 public sealed record SimulatedQuorum
 {
@@ -17,55 +17,79 @@ public sealed record SimulatedQuorum
         StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
 
     /// <summary>
-    /// One vote is enough, so that either of two nodes keeps running without the other. After a cut <b>both</b> are
-    /// quorate. For clusters of two nodes only. Defaults to false.
+    /// Whether a single vote is enough for quorum, so that either of two nodes keeps running without the other. After a
+    /// network partition, <b>both</b> nodes are then quorate. Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>
+    /// The cluster must have exactly two nodes. If <see cref="AutoTieBreaker"/> is in effect, a single vote is enough
+    /// only for the tie breaker node.
+    /// </remarks>
     public bool TwoNode { get; init; }
 
     /// <summary>
-    /// A node that has started, or has lost quorum, becomes quorate only when it sees all nodes at the same time, or
-    /// joins a quorate partition. Defaults to <see langword="null"/>: true with <see cref="TwoNode"/>, and false
-    /// otherwise.
+    /// Whether a node that has started or has lost quorum must see all nodes at the same time before it becomes
+    /// quorate. The node also becomes quorate if it joins nodes that are already quorate. Defaults to
+    /// <see langword="null"/>, which turns this option on only if <see cref="TwoNode"/> is set.
     /// </summary>
     public bool? WaitForAll { get; init; }
 
     /// <summary>
-    /// Exactly half of the votes is enough if the tie breaker's node is among the members. For an even number of votes.
-    /// Defaults to false.
+    /// Whether exactly half of the votes is enough for quorum on the side of a partition that has the tie breaker node.
+    /// <see cref="AutoTieBreakerNode"/> selects that node. Defaults to <see langword="false"/>. This option is ignored
+    /// if the number of expected votes is odd.
     /// </summary>
     public bool AutoTieBreaker { get; init; }
 
     /// <summary>
-    /// The tie breaker's node: <c>lowest</c>, <c>highest</c>, or the numbers of nodes, separated by spaces. Of these,
-    /// the first node counts that was in the last quorate partition. Defaults to <see langword="null"/>: the lowest.
+    /// Selects the tie breaker node, whose side stays quorate if <see cref="AutoTieBreaker"/> is set and the votes are
+    /// split evenly. Use <c>lowest</c>, <c>highest</c>, or a list of node ids separated by spaces. Defaults to
+    /// <see langword="null"/>, which means <c>lowest</c>.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// With <c>lowest</c> or <c>highest</c>, each node chooses the lowest or highest node id in the last membership in
+    /// which it was quorate.
+    /// </para>
+    /// <para>
+    /// With a list, each node chooses the first listed node that is in its current or previous membership, whether or
+    /// not that membership was quorate. As in corosync, the two sides of a partition can therefore choose different
+    /// nodes, and <b>both</b> can be quorate.
+    /// </para>
+    /// </remarks>
     public string? AutoTieBreakerNode { get; init; }
 
     /// <summary>
-    /// When a partition has been quorate for <see cref="LastManStandingWindow"/>, the votes that it has become the
-    /// expected votes. So nodes can fail one after the other, and the rest stays quorate. For nodes with one vote each.
-    /// Defaults to false.
+    /// Whether the cluster lowers its expected votes after it has lost nodes, so that nodes can fail one after another
+    /// while the rest stay quorate. Defaults to <see langword="false"/>.
     /// </summary>
+    /// <remarks>
+    /// When the remaining nodes have stayed quorate for <see cref="LastManStandingWindow"/> without another membership
+    /// change, their votes become the expected votes. This option is ignored unless every node has exactly one vote.
+    /// </remarks>
     public bool LastManStanding { get; init; }
 
     /// <summary>
-    /// How long a partition must be quorate before its votes become the expected votes. Above zero. Defaults to 10
-    /// seconds.
+    /// How long the remaining nodes must stay quorate after losing a node before <see cref="LastManStanding"/> lowers
+    /// the expected votes. Defaults to 10 s. Must be greater than zero.
     /// </summary>
     public TimeSpan LastManStandingWindow { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// When a node shuts down cleanly, its votes are subtracted from the expected votes. As in corosync 3.1.7, that
-    /// does not lower the votes needed for quorum. Defaults to false.
+    /// Whether a node's votes are subtracted from the expected votes when the node shuts down cleanly. As in corosync
+    /// 3.1.7, this does not lower the number of votes needed for quorum. Defaults to <see langword="false"/>.
     /// </summary>
     public bool AllowDownscale { get; init; }
 
     /// <summary>
-    /// A quorum device that every node can reach. It gives its votes to the largest partition. If two partitions are
-    /// equally large, it chooses the one with the lowest node number. Cannot be combined with <see cref="TwoNode"/>,
-    /// <see cref="AutoTieBreaker"/> and <see cref="LastManStanding"/>. Defaults to none.
+    /// The cluster's quorum device, an outside arbiter that gives extra votes to one side of a network partition.
+    /// Defaults to <see cref="SimulatedQuorumDevice.None"/>. A device cannot be combined with <see cref="TwoNode"/>,
+    /// <see cref="AutoTieBreaker"/> or <see cref="LastManStanding"/>.
     /// </summary>
-    /// <remarks>Source: corosync-qdevice(8), <c>algorithm</c>.</remarks>
+    /// <remarks>
+    /// Every node can reach the simulated device. The device votes for the side with the most running nodes. If two
+    /// sides are equally large, it chooses the side with the lowest node id. A device with a single vote does not vote
+    /// for a side that has fewer than half of all nodes. See <c>algorithm</c> in corosync-qdevice(8).
+    /// </remarks>
     public SimulatedQuorumDevice Device { get; init; }
 
     /// <summary>
@@ -74,28 +98,33 @@ public sealed record SimulatedQuorum
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// The number of votes that the cluster expects, if it is not the sum of the nodes' votes. Above zero. Defaults to
-    /// <see langword="null"/>: the sum. Nodes that see more votes than this number expect the votes that they see.
+    /// The total number of votes that the cluster expects from its nodes. Defaults to <see langword="null"/>, which
+    /// means the sum of the nodes' votes. Must be between 1 and one billion.
     /// </summary>
+    /// <remarks>
+    /// If the members together have more votes than this number, they raise their expected votes to match.
+    /// </remarks>
     public int? ExpectedVotes { get; init; }
 
     /// <summary>
-    /// An operator cannot set the expected votes below the highest number that was ever expected. So
-    /// <c>corosync-quorumtool -e</c> cannot lower them. Defaults to false; <see cref="AllowDownscale"/> turns it on.
+    /// Whether the cluster remembers the highest number of votes that it has ever expected, so that an operator cannot
+    /// set a lower number with <c>corosync-quorumtool -e</c>. Defaults to <see langword="false"/>.
+    /// <see cref="AllowDownscale"/> also turns this tracking on.
     /// </summary>
     public bool ExpectedVotesTracking { get; init; }
 
-    /// <summary>Reads corosync.conf's quorum section.</summary>
+    /// <summary>Parses options that are written like the <c>quorum</c> section of corosync.conf.</summary>
     /// <param name="text">
-    /// The section, or lines of it, as in a real file. Semicolons can replace line breaks, for example
-    /// <c>auto_tie_breaker: 1; auto_tie_breaker_node: highest</c>.
+    /// The whole section or some of its lines, as in a real file. You can use semicolons instead of line breaks, for
+    /// example <c>auto_tie_breaker: 1; auto_tie_breaker_node: highest</c>.
     /// </param>
     /// <returns>
-    /// The options. A section <c>device</c> adds a quorum device, and so does a single line <c>algorithm</c>.
+    /// The options. They include a quorum device if the text has a <c>device</c> section or an <c>algorithm</c> line.
     /// </returns>
     /// <exception cref="ArgumentNullException"><paramref name="text"/> is null.</exception>
     /// <exception cref="FormatException">
-    /// A line is not an option that the simulator supports, or its value is wrong. The message says what is expected.
+    /// The text has an option that the simulator does not support, or a value that is not valid. The message says what
+    /// is expected.
     /// </exception>
     public static SimulatedQuorum Parse(string text)
     {
@@ -175,16 +204,23 @@ public sealed record SimulatedQuorum
 }
 
 /// <summary>
-/// The quorum device of a <see cref="SimulatedCluster"/>, named after the algorithm that assigns its votes.
+/// The kinds of quorum device that a <see cref="SimulatedCluster"/> can have. A quorum device is an outside arbiter
+/// that gives extra votes to one side of a network partition.
 /// </summary>
 public enum SimulatedQuorumDevice
 {
     /// <summary>There is no quorum device.</summary>
     None = 0,
 
-    /// <summary><c>ffsplit</c>: the device has one vote, which decides between two halves.</summary>
+    /// <summary>
+    /// A device with the algorithm <c>ffsplit</c>. It has one vote, which decides between two equal halves of the
+    /// cluster.
+    /// </summary>
     FiftyFiftySplit = 1,
 
-    /// <summary><c>lms</c>: the device has one vote less than there are nodes, so that one node is enough.</summary>
+    /// <summary>
+    /// A device with the algorithm <c>lms</c>. Its number of votes is the number of nodes minus one, so that a single
+    /// node can stay quorate.
+    /// </summary>
     LastManStanding = 2,
 }

@@ -4,10 +4,10 @@ using Quorum.Managed.Ipc;
 namespace Quorum.Managed.Testing;
 
 /// <summary>
-/// One change of a <see cref="SimulatedCluster"/>, written as a line of text. Scripts and the console of
-/// <c>quorum simulate</c> use these commands.
+/// A text command that changes a <see cref="SimulatedCluster"/>, such as <c>leave 3</c>. Simulation scripts and the
+/// console of <c>quorum simulate</c> use these commands.
 /// </summary>
-/// <remarks>Immutable. <see cref="Help"/> lists the commands.</remarks>
+/// <remarks>This type is immutable. <see cref="Help"/> lists the commands.</remarks>
 public sealed class SimulationCommand
 {
     private readonly Action<SimulatedCluster> _apply;
@@ -19,7 +19,9 @@ public sealed class SimulationCommand
         _apply = apply;
     }
 
-    /// <summary>All commands and what they do, with one command on each line. Lines end with a line feed.</summary>
+    /// <summary>
+    /// A help text that describes all commands, one on each line. The lines are separated by line feeds.
+    /// </summary>
     public static string Help { get; } = """
         join N                start node N's corosync; it joins the nodes of its partition
         leave N               stop node N's corosync in order
@@ -32,14 +34,16 @@ public sealed class SimulationCommand
         say TEXT              print a text; the cluster does not change
         """.ReplaceLineEndings("\n");
 
-    /// <summary>The text of a <c>say</c> command. Null for every other command.</summary>
+    /// <summary>The text that a <c>say</c> command prints, or <see langword="null"/> for any other command.</summary>
     public string? Saying { get; private init; }
 
-    /// <summary>Reads a command.</summary>
-    /// <param name="text">One line, for example <c>partition 1 2 | 3</c>.</param>
+    /// <summary>Parses a command from a line of text.</summary>
+    /// <param name="text">The line to parse, for example <c>partition 1 2 | 3</c>.</param>
     /// <returns>The command.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="text"/> is null.</exception>
-    /// <exception cref="FormatException">The line is not a command. The message says what is expected.</exception>
+    /// <exception cref="FormatException">
+    /// The line is not a valid command. The message says what is expected.
+    /// </exception>
     public static SimulationCommand Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -54,16 +58,20 @@ public sealed class SimulationCommand
     /// <summary>Applies the command to a cluster.</summary>
     /// <param name="cluster">The cluster to change.</param>
     /// <exception cref="ArgumentNullException"><paramref name="cluster"/> is null.</exception>
-    /// <exception cref="ArgumentException">The cluster has no such node. Nothing has changed.</exception>
-    /// <exception cref="IOException">A node starts, and the address of its simulator is taken.</exception>
+    /// <exception cref="ArgumentException">
+    /// The command names a node that the cluster does not have. The cluster is not changed.
+    /// </exception>
+    /// <exception cref="IOException">
+    /// The command starts a node, but the address of that node's simulator is already in use.
+    /// </exception>
     public void Apply(SimulatedCluster cluster)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         _apply(cluster);
     }
 
-    /// <summary>Gets the line that the command was read from.</summary>
-    /// <returns>The line, without white space around it.</returns>
+    /// <summary>Returns the line from which the command was parsed.</summary>
+    /// <returns>The line, without leading or trailing white space.</returns>
     public override string ToString() => _text;
 
     private static Action<SimulatedCluster> ChangeOf(string[] words, string text) => words switch

@@ -3,33 +3,39 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed.Testing;
 
-/// <summary>Changes of a <see cref="SimulatedCluster"/>, each with its time.</summary>
+/// <summary>A sequence of commands that change a <see cref="SimulatedCluster"/> at specified times.</summary>
 /// <remarks>
-/// <para>Immutable.</para>
 /// <para>
-/// A script is a text with one step on each line. The time of <c>at 2s leave 3</c> counts from the start of the script.
-/// The time of <c>after 500ms heal</c> counts from the step before. A time is a number with <c>ms</c>, <c>s</c>,
-/// <c>m</c> or <c>h</c>, and no step may be earlier than the step before. The commands are those of
-/// <see cref="SimulationCommand"/>. Empty lines are ignored, and so is a <c>#</c> with the rest of its line. In the
-/// text of <c>say</c>, only a <c>#</c> between blanks begins such a comment.
+/// Each line of a script is one step, which consists of a time and a <see cref="SimulationCommand"/>. The line
+/// <c>at 2s leave 3</c> stops node 3 two seconds after the script starts. The line <c>after 500ms heal</c> ends a
+/// partition half a second after the previous step.
 /// </para>
+/// <para>
+/// A time is a number followed by <c>ms</c>, <c>s</c>, <c>m</c> or <c>h</c>, and can be at most one day. A step must
+/// not be earlier than the previous step.
+/// </para>
+/// <para>
+/// Empty lines are ignored. A <c>#</c> starts a comment that extends to the end of the line. In a <c>say</c> command, a
+/// <c>#</c> starts a comment only if it is surrounded by white space.
+/// </para>
+/// <para>This type is immutable.</para>
 /// </remarks>
 public sealed class SimulationScript
 {
     private SimulationScript(IReadOnlyList<SimulationStep> steps) => Steps = steps;
 
-    /// <summary>All steps in the order of their times.</summary>
+    /// <summary>The steps of the script, in the order in which they run.</summary>
     public IReadOnlyList<SimulationStep> Steps { get; }
 
-    /// <summary>The time of the last step. Zero if the script has no steps.</summary>
+    /// <summary>The time from the start of the script to its last step, or zero if the script has no steps.</summary>
     public TimeSpan Duration => Steps.Count > 0 ? Steps[^1].At : TimeSpan.Zero;
 
-    /// <summary>Reads a script.</summary>
-    /// <param name="text">The whole text.</param>
+    /// <summary>Parses a script from text.</summary>
+    /// <param name="text">The text of the script, with one step on each line, such as <c>at 2s leave 3</c>.</param>
     /// <returns>The script.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="text"/> is null.</exception>
     /// <exception cref="FormatException">
-    /// A line is wrong. The message begins with the number of the line, for example <c>line 3: </c>.
+    /// A line is not valid. The message begins with the line number, for example <c>line 3: </c>.
     /// </exception>
     public static SimulationScript Parse(string text)
     {
@@ -56,20 +62,24 @@ public sealed class SimulationScript
         return new SimulationScript(steps);
     }
 
-    /// <summary>Applies each step at its time.</summary>
+    /// <summary>Runs the script, applying each step to a cluster at the scheduled time.</summary>
     /// <param name="cluster">The cluster to change.</param>
     /// <param name="speed">
-    /// How many times faster than written the script runs, above 0. Defaults to 1. With 10, a step at 2 s runs after
-    /// 200 ms.
+    /// The factor by which the script is sped up. For example, with 10, a step at 2 s runs after 200 ms. Defaults to 1.
+    /// Must be greater than zero.
     /// </param>
-    /// <param name="beforeStep">Called with each step when its time has come, before the step is applied.</param>
-    /// <param name="timeProvider">The clock. Defaults to <see cref="TimeProvider.System"/>.</param>
-    /// <param name="cancellationToken">Ends the run between two steps.</param>
+    /// <param name="beforeStep">
+    /// An optional callback that is called with each step just before the step is applied.
+    /// </param>
+    /// <param name="timeProvider">
+    /// The clock that schedules the steps. Defaults to <see cref="TimeProvider.System"/>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the run before its next step.</param>
     /// <returns>A task that completes after the last step.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="cluster"/> is null.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="speed"/> is not above 0.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="speed"/> is zero or negative.</exception>
     /// <exception cref="InvalidOperationException">
-    /// A step names a node that the cluster does not have. The message begins with the number of the step's line.
+    /// A step names a node that the cluster does not have. The message begins with the step's line number.
     /// </exception>
     /// <exception cref="OperationCanceledException">The run was cancelled.</exception>
     public async Task RunAsync(
@@ -145,9 +155,11 @@ public sealed class SimulationScript
                 $"'{Excerpt.Of(text)}' is not a time; write 500ms, 2s, 3.5s or 1m, at most a day.");
 }
 
-/// <summary>One step of a <see cref="SimulationScript"/>.</summary>
-/// <param name="Line">The number of the step's line in the script. The first line is 1.</param>
-/// <param name="At">The time of the step since the start of the script.</param>
-/// <param name="Command">What the step does.</param>
-/// <remarks>Immutable.</remarks>
+/// <summary>
+/// One step of a <see cref="SimulationScript"/>, which consists of a command and the time at which it runs.
+/// </summary>
+/// <param name="Line">The step's line number in the script, starting at 1.</param>
+/// <param name="At">The time at which the step runs, measured from the start of the script.</param>
+/// <param name="Command">The command that the step runs.</param>
+/// <remarks>This type is immutable.</remarks>
 public sealed record SimulationStep(int Line, TimeSpan At, SimulationCommand Command);
