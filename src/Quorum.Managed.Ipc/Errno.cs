@@ -4,11 +4,11 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Ipc;
 
 /// <summary>
-/// Linux error numbers, and the <c>cs_error_t</c> that libquorum returns for each. The numbers are those of
-/// asm-generic, the same on every machine that corosync runs on.
+/// Defines Linux error numbers, and converts them to the error codes (<c>cs_error_t</c>) that libquorum returns.
 /// </summary>
 /// <remarks>
-/// See docs/errors.md.
+/// The numbers are the generic ones from the kernel's asm-generic headers, which x86-64, ARM64 and most other
+/// architectures use. See docs/errors.md in the repository.
 /// </remarks>
 public static class Errno
 {
@@ -111,11 +111,14 @@ public static class Errno
     /// <summary>Connection refused.</summary>
     public const int ECONNREFUSED = 111;
 
-    /// <summary>The value that libquorum returns for an error number of its transport.</summary>
+    /// <summary>
+    /// Converts a Linux error number to the error code that libquorum returns when its connection fails with that
+    /// number.
+    /// </summary>
     /// <param name="errno">A positive Linux error number.</param>
     /// <returns>
-    /// The <c>cs_error_t</c>; <see cref="CorosyncError.Library"/> for a number without a value of its own, such as
-    /// ECONNREFUSED and ENOTCONN.
+    /// The error code (<c>cs_error_t</c>). Numbers that have no code of their own, such as ECONNREFUSED and ENOTCONN,
+    /// give <see cref="CorosyncError.Library"/>.
     /// </returns>
     public static CorosyncError ToCorosyncError(int errno) => errno switch
     {

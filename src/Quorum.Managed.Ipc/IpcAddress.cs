@@ -5,8 +5,11 @@ using System.Text;
 
 namespace Quorum.Managed.Ipc;
 
-/// <summary>One address at which a daemon may listen: an abstract socket name, or a path.</summary>
-/// <remarks>Immutable. Source: protocol-docs/handshake.md, "Finding the daemon".</remarks>
+/// <summary>
+/// The address of a Unix socket at which corosync or another libqb server may listen. It is either an abstract socket
+/// name or a path in the file system.
+/// </summary>
+/// <remarks>This type is immutable. See "Finding the daemon" in protocol-docs/handshake.md in the repository.</remarks>
 [TypeConverter(typeof(AddressConverter))]
 public sealed record IpcAddress
 {
@@ -19,19 +22,22 @@ public sealed record IpcAddress
         IsPath = isPath;
     }
 
-    /// <summary>The abstract name without its leading NUL, or the path.</summary>
+    /// <summary>The socket's path, or its abstract name without the leading NUL character.</summary>
     public string Value { get; }
 
     /// <summary>
-    /// Whether this is a path in the file system. Otherwise it is an abstract name, which belongs to a network
-    /// namespace.
+    /// Whether this address is a path in the file system. Otherwise it is an abstract socket name, which is visible
+    /// only within one network namespace.
     /// </summary>
     public bool IsPath { get; }
 
-    /// <summary>Creates the address of an abstract socket name.</summary>
-    /// <param name="name">1 to 107 bytes in UTF-8, without a NUL. corosync's quorum service is <c>quorum</c>.</param>
+    /// <summary>Creates an address from an abstract socket name.</summary>
+    /// <param name="name">
+    /// The name, which must be 1 to 107 bytes long in UTF-8 and must not contain a NUL. corosync's quorum service has
+    /// the name <c>quorum</c>.
+    /// </param>
     /// <returns>The address.</returns>
-    /// <exception cref="ArgumentException">The name is empty or too long, or has a NUL.</exception>
+    /// <exception cref="ArgumentException">The name is empty, is too long, or contains a NUL.</exception>
     public static IpcAddress Abstract(string name)
     {
         Check(name, nameof(name));
@@ -39,9 +45,13 @@ public sealed record IpcAddress
     }
 
     /// <summary>Creates the address of a socket in the file system.</summary>
-    /// <param name="path">An absolute path of 2 to 107 bytes in UTF-8, without a NUL.</param>
+    /// <param name="path">
+    /// The socket's absolute path, which must be 2 to 107 bytes long in UTF-8 and must not contain a NUL.
+    /// </param>
     /// <returns>The address.</returns>
-    /// <exception cref="ArgumentException">The path is not absolute or too long, or has a NUL.</exception>
+    /// <exception cref="ArgumentException">
+    /// The path is not absolute, is too short or too long, or contains a NUL.
+    /// </exception>
     public static IpcAddress Path(string path)
     {
         Check(path, nameof(path));
@@ -54,8 +64,8 @@ public sealed record IpcAddress
         return new IpcAddress(path, isPath: true);
     }
 
-    /// <summary>Formats the address as in the environment variable QUORUM_ENDPOINT.</summary>
-    /// <returns><c>abstract:NAME</c> or <c>unix:PATH</c>.</returns>
+    /// <summary>Returns the address in the format of the environment variable QUORUM_ENDPOINT.</summary>
+    /// <returns>A text of the form <c>abstract:NAME</c> or <c>unix:PATH</c>.</returns>
     public override string ToString() => IsPath ? "unix:" + Value : "abstract:" + Value;
 
     // libqb's abstract addresses are a NUL, the name, and NULs up to the end of sun_path. The kernel treats the padding

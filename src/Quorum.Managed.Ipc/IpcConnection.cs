@@ -4,16 +4,23 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Ipc;
 
-/// <summary>An established connection to a libqb service: requests with their responses, and events.</summary>
+/// <summary>
+/// A connection to corosync or another server that uses libqb's IPC protocol. It sends requests, and receives responses
+/// and events, as raw bytes.
+/// </summary>
 /// <remarks>
-/// <para>A connection has no thread and no background task of its own. It only works during your calls.</para>
+/// <para>A connection has no thread and no background task of its own. It is active only during your calls.</para>
 /// <para>
-/// Thread-safe. Requests from several threads are sent one after the other. Only one thread at a time may read events.
+/// This class is thread-safe, and requests from several threads are sent one after another. However, only one thread at
+/// a time may read events.
 /// </para>
 /// <para>
-/// After the daemon has gone away or broken the protocol, every call throws <see cref="IpcClosedException"/> with the
-/// first reason. After <see cref="Dispose"/>, every call throws <see cref="ObjectDisposedException"/>.
+/// If the server closes the connection or dies, requests throw <see cref="IpcClosedException"/>.
+/// <see cref="TryReadEvent"/> first returns the events that the server has already sent, and then throws too. If the
+/// server violates the protocol, no more events are returned. The exception always reports the first reason why the
+/// connection was closed.
 /// </para>
+/// <para>After <see cref="Dispose"/>, the other methods throw <see cref="ObjectDisposedException"/>.</para>
 /// </remarks>
 public sealed class IpcConnection : IDisposable
 {
@@ -38,39 +45,38 @@ public sealed class IpcConnection : IDisposable
             transport, _lifetime, (int)Math.Min(response.MaxMessageSize, transport.LargestRequest));
     }
 
-    /// <summary>Where the daemon was found.</summary>
+    /// <summary>The address at which this connection reached the server.</summary>
     public IpcAddress Address { get; }
 
     /// <summary>
-    /// The address that the daemon gave its socket. It differs from <see cref="Address"/> when a socket in the file
-    /// system was reached through a mount or a link. <see langword="null"/> when unknown.
+    /// The address to which the server bound its socket, or <see langword="null"/> if that address is unknown. It
+    /// differs from <see cref="Address"/> if a socket file was reached through a mount or a link.
     /// </summary>
     public IpcAddress? BoundAddress { get; }
 
-    /// <summary>The process that listens there.</summary>
+    /// <summary>The process id, user id and group id of the server.</summary>
     public PeerCredentials Peer { get; }
 
     /// <summary>
-    /// How messages are transported. The daemon decides this, by <c>qb_ipc_type</c> in corosync.conf.
+    /// Whether messages travel through shared memory or through sockets. The server chooses the transport. For
+    /// corosync, it is set by <c>qb_ipc_type</c> in corosync.conf.
     /// </summary>
     public IpcConnectionType ConnectionType { get; }
 
     /// <summary>
-    /// The largest request in bytes, as granted by the daemon. Over sockets it can be less, because
-    /// <c>net.core.wmem_max</c> limits it.
+    /// The size in bytes of the largest request that you can send. This is the size that the server granted. With the
+    /// socket transport, the kernel setting <c>net.core.wmem_max</c> can reduce it.
     /// </summary>
     public int MaxMessageSize => Requests.MaxMessageSize;
 
     /// <summary>
-    /// A descriptor for poll(2) or epoll(7). It is readable when <see cref="TryReadEvent"/> has an event to return or
-    /// the end of the connection to report. The connection itself does not use this descriptor, so you may close it or
-    /// keep a reference to it.
+    /// A file descriptor for poll(2) or epoll(7). It becomes readable when <see cref="TryReadEvent"/> can return an
+    /// event or report that the connection has ended.
     /// </summary>
     /// <remarks>
-    /// <para>
-    /// Returns the same handle each time, or a new one if that handle was closed. <see cref="Dispose"/> closes it, and
-    /// does not wait for references to it.
-    /// </para>
+    /// The connection itself does not use this handle, so you may close it or keep a reference to it. The property
+    /// returns the same handle each time, or a new handle if you have closed the previous one. <see cref="Dispose"/>
+    /// closes the handle without waiting for your references to be released.
     /// </remarks>
     /// <exception cref="IpcException">This process has reached its limit of open files.</exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
@@ -106,38 +112,50 @@ public sealed class IpcConnection : IDisposable
         }
     }
 
-    /// <summary>Connects, and waits on this thread until the connection is made.</summary>
-    /// <param name="options">How to connect.</param>
+    /// <summary>
+    /// Connects to a libqb server such as corosync, and blocks the calling thread until the connection is established.
+    /// </summary>
+    /// <param name="options">The server's addresses and the other options of the connection.</param>
     /// <returns>The connection.</returns>
     /// <exception cref="IpcException">
-    /// No daemon, refused, timed out, or its shared memory could not be mapped.
+    /// No trusted server was found, the server refused the connection or did not answer in time, or its shared memory
+    /// could not be mapped.
     /// </exception>
-    /// <exception cref="ArgumentException">The options are null, or an option is out of its range.</exception>
+    /// <exception cref="ArgumentException"><paramref name="options"/> is null, or an option is not valid.</exception>
     public static IpcConnection Connect(IpcConnectionOptions options) =>
         ConnectorFor(options).ConnectAsync(blocking: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
-    /// <summary>Connects.</summary>
-    /// <param name="options">How to connect.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
+    /// <summary>Connects asynchronously to a libqb server such as corosync.</summary>
+    /// <param name="options">The server's addresses and the other options of the connection.</param>
+    /// <param name="cancellationToken">Cancels the attempt to connect.</param>
     /// <returns>The connection.</returns>
     /// <exception cref="IpcException">
-    /// No daemon, refused, timed out, or its shared memory could not be mapped.
+    /// No trusted server was found, the server refused the connection or did not answer in time, or its shared memory
+    /// could not be mapped.
     /// </exception>
-    /// <exception cref="ArgumentException">The options are null, or an option is out of its range.</exception>
+    /// <exception cref="ArgumentException"><paramref name="options"/> is null, or an option is not valid.</exception>
     /// <exception cref="OperationCanceledException">The attempt was cancelled.</exception>
     public static ValueTask<IpcConnection> ConnectAsync(
         IpcConnectionOptions options, CancellationToken cancellationToken = default) =>
         ConnectorFor(options).ConnectAsync(blocking: false, cancellationToken);
 
-    /// <summary>Sends a request and waits on this thread for the response.</summary>
-    /// <param name="request">The whole message.</param>
-    /// <param name="response">Where the response goes. A longer response breaks the protocol.</param>
-    /// <param name="timeout">The limit for the whole call, waiting for other threads' requests included.</param>
+    /// <summary>Sends a request, and blocks the calling thread until the response arrives.</summary>
+    /// <param name="request">The complete request, including its header.</param>
+    /// <param name="response">
+    /// The buffer that receives the response. A response that does not fit counts as a protocol violation, and closes
+    /// the connection.
+    /// </param>
+    /// <param name="timeout">
+    /// The timeout for the whole call, including the time spent waiting for other callers' requests.
+    /// </param>
     /// <returns>The length of the response in bytes.</returns>
     /// <exception cref="IpcException">
-    /// No response in time (ETIMEDOUT). The connection stays usable and drops the late response.
+    /// The response did not arrive in time (ETIMEDOUT), or the request is larger than <see cref="MaxMessageSize"/>
+    /// (EMSGSIZE). The connection stays usable, and discards a response that arrives late.
     /// </exception>
-    /// <exception cref="IpcClosedException">The daemon went away or broke the protocol.</exception>
+    /// <exception cref="IpcClosedException">
+    /// The server closed the connection, died or violated the protocol.
+    /// </exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     public int Request(ReadOnlySpan<byte> request, Span<byte> response, TimeSpan timeout)
     {
@@ -155,16 +173,26 @@ public sealed class IpcConnection : IDisposable
         }
     }
 
-    /// <summary>Sends a request; completes with the response.</summary>
-    /// <param name="request">The whole message.</param>
-    /// <param name="response">Where the response goes. A longer response breaks the protocol.</param>
-    /// <param name="timeout">The limit for the whole call, waiting for other threads' requests included.</param>
-    /// <param name="cancellationToken">Gives up waiting; the connection drops the late response.</param>
+    /// <summary>Sends a request, and waits asynchronously for the response.</summary>
+    /// <param name="request">The complete request, including its header.</param>
+    /// <param name="response">
+    /// The buffer that receives the response. A response that does not fit counts as a protocol violation, and closes
+    /// the connection.
+    /// </param>
+    /// <param name="timeout">
+    /// The timeout for the whole call, including the time spent waiting for other callers' requests.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. If the response arrives later, the connection discards it.
+    /// </param>
     /// <returns>The length of the response in bytes.</returns>
     /// <exception cref="IpcException">
-    /// No response in time (ETIMEDOUT). The connection stays usable and drops the late response.
+    /// The response did not arrive in time (ETIMEDOUT), or the request is larger than <see cref="MaxMessageSize"/>
+    /// (EMSGSIZE). The connection stays usable, and discards a response that arrives late.
     /// </exception>
-    /// <exception cref="IpcClosedException">The daemon went away or broke the protocol.</exception>
+    /// <exception cref="IpcClosedException">
+    /// The server closed the connection, died or violated the protocol.
+    /// </exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<int> RequestAsync(
@@ -180,11 +208,14 @@ public sealed class IpcConnection : IDisposable
         return new ValueTask<int>(exchange, exchange.Version);
     }
 
-    /// <summary>Takes the next event if there is one. Never waits.</summary>
-    /// <param name="message">Where the event goes. A longer event breaks the protocol.</param>
-    /// <returns>The length of the event in bytes; -1 when there is none now.</returns>
+    /// <summary>Reads the next event if one is available. This method never waits for an event.</summary>
+    /// <param name="message">
+    /// The buffer that receives the event. An event that does not fit counts as a protocol violation, and closes the
+    /// connection.
+    /// </param>
+    /// <returns>The length of the event in bytes, or -1 if no event is available.</returns>
     /// <exception cref="IpcClosedException">
-    /// The daemon went away (all events before that were read) or broke the protocol.
+    /// The server violated the protocol, or it has closed the connection or died and all of its events have been read.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     public int TryReadEvent(Span<byte> message) => TakeEvent(message, takesBeginning: false);
@@ -214,13 +245,17 @@ public sealed class IpcConnection : IDisposable
     }
 
     /// <summary>
-    /// Blocks this thread until <see cref="TryReadEvent"/> may have something to report: an event, the end of the
-    /// connection, or its disposal.
+    /// Blocks the calling thread until an event may be available, the connection ends, or the connection is disposed.
+    /// Then call <see cref="TryReadEvent"/> to find out which of these happened.
     /// </summary>
-    /// <param name="timeout">How long; <see cref="Timeout.InfiniteTimeSpan"/> waits forever.</param>
-    /// <returns>False if the time passed before any of these happened.</returns>
-    /// <exception cref="ObjectDisposedException">The connection was disposed before.</exception>
-    /// <exception cref="IpcClosedException">The connection was closed before.</exception>
+    /// <param name="timeout">
+    /// The maximum time to wait, or <see cref="Timeout.InfiniteTimeSpan"/> to wait forever.
+    /// </param>
+    /// <returns><see langword="false"/> if the wait timed out, and otherwise <see langword="true"/>.</returns>
+    /// <exception cref="ObjectDisposedException">The connection was disposed before this call.</exception>
+    /// <exception cref="IpcClosedException">
+    /// The connection was closed before this call, and has no more events to read.
+    /// </exception>
     public bool WaitForEvent(TimeSpan timeout) => WaitForEvent(timeout, null);
 
     // Blocks this thread until TryReadEvent may have something to report, or the token is cancelled. May return early.
@@ -239,13 +274,15 @@ public sealed class IpcConnection : IDisposable
     }
 
     /// <summary>
-    /// Completes when <see cref="TryReadEvent"/> may have something to report: an event, the end of the connection, or
-    /// its disposal.
+    /// Waits asynchronously until an event may be available, the connection ends, or the connection is disposed. Then
+    /// call <see cref="TryReadEvent"/> to find out which of these happened.
     /// </summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The wait.</returns>
-    /// <exception cref="ObjectDisposedException">The connection was disposed before.</exception>
-    /// <exception cref="IpcClosedException">The connection was closed before.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A task that completes when you should call <see cref="TryReadEvent"/>.</returns>
+    /// <exception cref="ObjectDisposedException">The connection was disposed before this call.</exception>
+    /// <exception cref="IpcClosedException">
+    /// The connection was closed before this call, and has no more events to read.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     public ValueTask WaitForEventAsync(CancellationToken cancellationToken = default)
     {
@@ -253,13 +290,18 @@ public sealed class IpcConnection : IDisposable
         return _transport.WaitForEventAsync(cancellationToken);
     }
 
-    /// <summary>Closes the connection because the calling layer has received a message that cannot be valid.</summary>
-    /// <param name="stage">What was being done.</param>
-    /// <param name="cause">What is wrong.</param>
-    /// <returns>
-    /// The exception to throw. Every later call throws an exception with the same reason inside, unless the connection
-    /// already had an earlier reason.
-    /// </returns>
+    /// <summary>
+    /// Closes the connection because of a protocol violation. Call this method if your code finds that a message from
+    /// the server is not valid.
+    /// </summary>
+    /// <param name="stage">The operation during which the invalid message was received.</param>
+    /// <param name="cause">An exception that describes what is wrong with the message.</param>
+    /// <returns>The exception that the caller should throw.</returns>
+    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <remarks>
+    /// Later calls on the connection throw an <see cref="IpcClosedException"/> whose inner exception is the returned
+    /// exception. If the connection had already been closed, they keep reporting the earlier reason.
+    /// </remarks>
     public IpcClosedException Abort(IpcStage stage, Exception cause)
     {
         ArgumentNullException.ThrowIfNull(cause);
@@ -267,8 +309,8 @@ public sealed class IpcConnection : IDisposable
     }
 
     /// <summary>
-    /// Closes the connection, so that the daemon can clean up. Wakes all waiting callers. Any thread may call it, any
-    /// number of times. It never waits for the daemon.
+    /// Closes the connection, so that the server can release its resources, and wakes all waiting callers. This method
+    /// never waits for the server. You can call it from any thread, and more than once.
     /// </summary>
     public void Dispose() => _lifetime.Dispose();
 
@@ -306,12 +348,15 @@ public sealed class IpcConnection : IDisposable
     }
 }
 
-/// <summary>The process that listens at the setup socket, as the kernel reports it (SO_PEERCRED).</summary>
+/// <summary>
+/// Identifies the server process at the other end of a connection, as the kernel reports it (SO_PEERCRED).
+/// </summary>
 /// <param name="ProcessId">
-/// The daemon's process id in this process's PID namespace; 0 when the daemon is not visible in that namespace.
+/// The server's process id in this process's PID namespace, or 0 if the server is not visible in that namespace.
 /// </param>
 /// <param name="UserId">
-/// The daemon's user id in this process's user namespace; 65534, the overflow uid, when it has none there.
+/// The server's user id in this process's user namespace. It is 65534, the overflow uid, if the server's user is not
+/// mapped into that namespace.
 /// </param>
-/// <param name="GroupId">The daemon's group id in this process's user namespace.</param>
+/// <param name="GroupId">The server's group id in this process's user namespace.</param>
 public readonly record struct PeerCredentials(int ProcessId, uint UserId, uint GroupId);

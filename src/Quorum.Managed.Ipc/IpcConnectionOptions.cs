@@ -3,45 +3,64 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Ipc;
 
 /// <summary>
-/// How to reach a daemon, and the limits for time and sizes. Immutable. The values are checked when a connection is
-/// made.
+/// The options of an <see cref="IpcConnection"/> to corosync or another libqb server, such as the server's addresses,
+/// the timeout for connecting and the maximum message size.
 /// </summary>
+/// <remarks>This type is immutable. The values are validated when you connect.</remarks>
 public sealed record IpcConnectionOptions
 {
     internal static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The largest <see cref="MaxMessageSize"/>, in bytes: 64 MiB.</summary>
+    /// <summary>The largest value that <see cref="MaxMessageSize"/> can have, in bytes (64 MiB).</summary>
     public const int LargestMaxMessageSize = 64 * 1024 * 1024;
 
-    /// <summary>The addresses at which the daemon may listen, at least one. They are tried in this order.</summary>
+    /// <summary>
+    /// The addresses at which the server may listen, in the order in which they are tried. There must be at least one
+    /// address.
+    /// </summary>
     public required IReadOnlyList<IpcAddress> Addresses { get; init; }
 
     /// <summary>
-    /// Defaults to 5 s. The time limit for connecting: retries while the daemon starts, the handshake, and mapping.
-    /// <see cref="Timeout.InfiniteTimeSpan"/> waits forever.
+    /// The maximum time that connecting may take. It includes retries while the server is starting, the handshake, and
+    /// mapping the shared memory. Defaults to 5 s. Must be greater than zero and at most one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait forever.
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = DefaultConnectTimeout;
 
     /// <summary>
-    /// Defaults to 64 KiB. The largest message in bytes, 12328 to 64 MiB. The daemon creates three rings of this size
-    /// in /dev/shm for the connection. When the event ring is full, the daemon keeps further events in its own memory.
+    /// The maximum message size to request from the server, in bytes. Defaults to 64 KiB. Must be between 12328 bytes
+    /// and 64 MiB.
     /// </summary>
+    /// <remarks>
+    /// With the shared-memory transport, the server creates three ring buffers of about this size in /dev/shm for the
+    /// connection. When the ring buffer for events is full, corosync keeps further events in its own memory.
+    /// </remarks>
     public int MaxMessageSize { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// Defaults to <c>/dev/shm</c>. The absolute path at which this process sees the daemon's /dev/shm.
+    /// The directory in which this process sees the server's /dev/shm, for example a mount point in a container.
+    /// Defaults to <c>/dev/shm</c>. Must be an absolute path.
     /// </summary>
     public string SharedMemoryDirectory { get; init; } = "/dev/shm";
 
-    /// <summary>Defaults to <see cref="WaitStrategy.Adaptive"/>. How a call waits for its response.</summary>
+    /// <summary>
+    /// Whether a call spins or sleeps while it waits for the server's response. Defaults to
+    /// <see cref="WaitStrategy.Adaptive"/>.
+    /// </summary>
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
 
     /// <summary>
-    /// Defaults to none. Users that are trusted in addition to root and this process's own user. They may listen at an
-    /// address, and may own the files of a connection to that listener. The uids are those of this process's user
-    /// namespace, in which 65534 stands for all users without a uid. Source: protocol-docs/handshake.md, "Whom to
-    /// believe".
+    /// The ids of additional users that the server may run as. Defaults to an empty list, so that the client trusts
+    /// only a server that runs as root or as this process's own user.
     /// </summary>
+    /// <remarks>
+    /// <para>If the server runs as one of these users, that user may also own the connection's files.</para>
+    /// <para>
+    /// Specify the ids as they appear in this process's user namespace. There, 65534 stands for every user that is not
+    /// mapped into the namespace.
+    /// </para>
+    /// <para>See "Whom to believe" in protocol-docs/handshake.md in the repository.</para>
+    /// </remarks>
     public IReadOnlyList<uint> AdditionalTrustedUids { get; init; } = [];
 
     // Whether connecting tries again while the daemon starts or its backlog is full. If not, it fails with EAGAIN.
@@ -94,30 +113,42 @@ public sealed record IpcConnectionOptions
     }
 }
 
-/// <summary>How a call waits for the daemon's response.</summary>
+/// <summary>Specifies how a call waits for the response from corosync or another libqb server.</summary>
 public enum WaitStrategy
 {
-    /// <summary>Not set.</summary>
+    /// <summary>No strategy is set. This value is not valid in a connection's options.</summary>
     None = 0,
 
     /// <summary>
-    /// The default. Spin for up to 50 microseconds, then sleep in the kernel (futex; ppoll over sockets). A call spins
-    /// only if spinning has recently saved time, the process's last call was under a millisecond ago, and it has more
-    /// than one processor. So calls in quick succession keep their processor busy while they wait.
-    /// Over sockets the daemon sleeps between two calls in any case. There, spinning uses as much processor time as
-    /// libquorum does for sleeping and waking, or up to a third more.
+    /// A call spins for up to 50 microseconds if that is likely to save time, and then sleeps until the response
+    /// arrives. Calls in quick succession therefore keep a processor busy while they wait. This is the default.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// A call spins only if the process can use more than one processor, and its previous call was at most a
+    /// millisecond ago. A new connection starts out spinning, and continues as long as that saves time. Otherwise only
+    /// every 16th call spins, to test whether spinning helps again.
+    /// </para>
+    /// <para>A call sleeps in the kernel, on a futex with shared memory and in ppoll with sockets.</para>
+    /// <para>
+    /// With sockets, corosync always sleeps between two calls. Spinning then uses as much processor time as libquorum
+    /// needs to sleep and wake up, or up to a third more.
+    /// </para>
+    /// </remarks>
     Adaptive = 1,
 
     /// <summary>
-    /// Sleep in the kernel (futex; ppoll over sockets) at once. A waiting call uses no processor time, but each call
-    /// takes longer by the time of a wake-up. For programs that share few processors, or that run on battery power.
+    /// A call sleeps until the response arrives, without spinning. It uses no processor time while it waits, but takes
+    /// longer because its thread must be woken up. Use this strategy for programs that share a few processors or run on
+    /// battery power.
     /// </summary>
+    /// <remarks>A call sleeps in the kernel, on a futex with shared memory and in ppoll with sockets.</remarks>
     Blocking = 2,
 
     /// <summary>
-    /// Over shared memory, spin briefly, then check for the response between sleeps of up to a millisecond. So a
-    /// response can be noticed up to a millisecond late. Over sockets the same as <see cref="Adaptive"/>.
+    /// A call spins briefly, and then checks for the response about once a millisecond and sleeps in between. It can
+    /// therefore notice a response about a millisecond late. This applies only to shared memory. With sockets, this
+    /// strategy is the same as <see cref="Adaptive"/>.
     /// </summary>
     Polling = 3,
 }

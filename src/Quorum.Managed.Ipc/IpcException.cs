@@ -2,15 +2,22 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Ipc;
 
-/// <summary>A connection to the daemon could not be made, was refused, or failed.</summary>
-/// <remarks>The message says what was tried and what happened. It ends with the remedy, if one is known.</remarks>
+/// <summary>
+/// The exception that is thrown when connecting to corosync or another libqb server fails, or when an operation on the
+/// connection fails.
+/// </summary>
+/// <remarks>
+/// The message says what was attempted and what happened. If a remedy is known, the message ends with it.
+/// </remarks>
 public class IpcException : Exception
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="stage">Where the failure happened.</param>
-    /// <param name="errno">The Linux error number of the failure (positive); 0 when there is none.</param>
-    /// <param name="message">What was tried and what happened, in one sentence.</param>
-    /// <param name="remedy">What to do, in one sentence; <see langword="null"/> when that is unknown.</param>
+    /// <summary>Creates an exception that describes a failure and, optionally, its remedy.</summary>
+    /// <param name="stage">The stage at which the failure happened.</param>
+    /// <param name="errno">The positive Linux error number of the failure, or 0 if there is none.</param>
+    /// <param name="message">A sentence that says what was attempted and what happened.</param>
+    /// <param name="remedy">
+    /// A sentence that says how to fix the problem, or <see langword="null"/> if no remedy is known.
+    /// </param>
     /// <param name="innerException">The exception that caused the failure, if there was one.</param>
     public IpcException(
         IpcStage stage, int errno, string message, string? remedy = null, Exception? innerException = null)
@@ -22,26 +29,27 @@ public class IpcException : Exception
         Remedy = remedy;
     }
 
-    /// <summary>What was tried and what happened: the message without its remedy.</summary>
+    /// <summary>The part of the message that says what was attempted and what happened, without the remedy.</summary>
     public string Problem { get; }
 
-    /// <summary>Where the failure happened.</summary>
+    /// <summary>The stage at which the failure happened, such as connecting or sending a request.</summary>
     public IpcStage Stage { get; }
 
     /// <summary>
-    /// The Linux error number of the failure (positive), as libqb's functions set <c>errno</c>; 0 when there is none.
+    /// The positive Linux error number of the failure, or 0 if there is none. It corresponds to the <c>errno</c> that
+    /// libqb's functions set.
     /// </summary>
     public int Errno { get; }
 
     /// <summary>
-    /// The value that libquorum returns for <see cref="Errno"/>; <see cref="CorosyncError.Security"/> when
-    /// <see cref="IsUntrusted"/>.
+    /// The error code that libquorum returns for this failure's <see cref="Errno"/>. If <see cref="IsUntrusted"/> is
+    /// <see langword="true"/>, the code is <see cref="CorosyncError.Security"/> instead.
     /// </summary>
     public CorosyncError Error => IsUntrusted ? CorosyncError.Security : Ipc.Errno.ToCorosyncError(Errno);
 
     /// <summary>
-    /// Whether this process refused to use what it found: a socket or a file that belongs to an untrusted user, or a
-    /// name that leads out of the shared-memory directory.
+    /// Whether this process rejected the server or its files for security reasons. For example, a socket or a file
+    /// belongs to an untrusted user, or a file name points outside the shared-memory directory.
     /// </summary>
     public bool IsUntrusted { get; init; }
 
@@ -57,27 +65,36 @@ public class IpcException : Exception
         Stage == IpcStage.Connect && Errno is Ipc.Errno.ECONNREFUSED or Ipc.Errno.ENOENT && !IsMountingMistake;
 
     /// <summary>
-    /// What to do about the failure; <see langword="null"/> when that is unknown. <see cref="Exception.Message"/> ends
-    /// with it.
+    /// Advice on how to fix the problem, or <see langword="null"/> if no remedy is known. The advice also appears at
+    /// the end of <see cref="Exception.Message"/>.
     /// </summary>
     public string? Remedy { get; }
 }
 
-/// <summary>An established connection was closed because the daemon went away or broke the protocol.</summary>
+/// <summary>
+/// The exception that is thrown when a connection has ended because the server (such as corosync) closed it, died or
+/// violated the protocol.
+/// </summary>
 /// <remarks>
-/// The connection keeps the first reason. Each later call on it throws this exception with the first reason as the
-/// inner exception.
+/// The connection remembers the first reason why it ended. Later calls throw an exception of this type, with that first
+/// reason as the inner exception. However, if the server closed the connection or died, you can still read the events
+/// that it had already sent.
 /// </remarks>
 public sealed class IpcClosedException : IpcException
 {
-    /// <summary>Creates the exception.</summary>
-    /// <param name="stage">Where the failure happened.</param>
+    /// <summary>Creates an exception that describes why a connection has ended.</summary>
+    /// <param name="stage">The stage at which the failure happened.</param>
     /// <param name="errno">
-    /// The Linux error number: ENOTCONN (107) when the daemon went away, EBADMSG (74) when it broke the protocol.
+    /// The Linux error number. It is ENOTCONN (107) if the server closed the connection or died, and EBADMSG (74) if
+    /// the server violated the protocol.
     /// </param>
-    /// <param name="message">What happened.</param>
-    /// <param name="remedy">What to do; <see langword="null"/> when that is unknown.</param>
-    /// <param name="innerException">The first reason, or the cause, if there was one.</param>
+    /// <param name="message">A sentence that says what happened.</param>
+    /// <param name="remedy">
+    /// A sentence that says how to fix the problem, or <see langword="null"/> if no remedy is known.
+    /// </param>
+    /// <param name="innerException">
+    /// The exception that first ended the connection or that caused this failure, if there was one.
+    /// </param>
     public IpcClosedException(
         IpcStage stage, int errno, string message, string? remedy = null, Exception? innerException = null)
         : base(stage, errno, message, remedy, innerException)
@@ -86,28 +103,32 @@ public sealed class IpcClosedException : IpcException
 }
 
 /// <summary>
-/// The step at which a failure happened. See docs/errors.md.
+/// The stage at which communication with corosync or another libqb server failed. See docs/errors.md in the repository.
 /// </summary>
 public enum IpcStage
 {
-    /// <summary>Not set.</summary>
+    /// <summary>No stage is specified.</summary>
     None = 0,
 
-    /// <summary>Finding out which address to use.</summary>
+    /// <summary>The failure happened while determining the server's address.</summary>
     Resolve = 1,
 
-    /// <summary>Connecting to the daemon's setup socket.</summary>
+    /// <summary>The failure happened while connecting to the socket at which the server listens.</summary>
     Connect = 2,
 
-    /// <summary>The handshake: the daemon checks this process's credentials, and answers.</summary>
+    /// <summary>
+    /// The failure happened during the handshake, in which the server checks this process's credentials and answers.
+    /// </summary>
     Authenticate = 3,
 
-    /// <summary>Opening and mapping the files and sockets that the daemon created for the connection.</summary>
+    /// <summary>
+    /// The failure happened while opening the shared memory or the sockets that the server created for the connection.
+    /// </summary>
     Map = 4,
 
-    /// <summary>A request or its response.</summary>
+    /// <summary>The failure happened while sending a request or receiving its response.</summary>
     Request = 5,
 
-    /// <summary>Waiting for or reading an event.</summary>
+    /// <summary>The failure happened while waiting for an event or reading it.</summary>
     Event = 6,
 }

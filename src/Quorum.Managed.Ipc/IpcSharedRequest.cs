@@ -1,7 +1,13 @@
 namespace Quorum.Managed.Ipc;
 
-/// <summary>One fixed request. For programs that were written for version 0.1.</summary>
-/// <remarks>Each call makes its own round trip. In version 0.1, callers at the same time shared one.</remarks>
+/// <summary>
+/// Sends the same request on a connection each time you call it. This class exists only for programs that were written
+/// for version 0.1. In new code, call <see cref="IpcConnection.Request"/> or <see cref="IpcConnection.RequestAsync"/>.
+/// </summary>
+/// <remarks>
+/// Each call sends its own request to the server. In version 0.1, concurrent callers shared one request and its
+/// response.
+/// </remarks>
 [Obsolete("Call Request or RequestAsync of the IpcConnection.")]
 public sealed class IpcSharedRequest
 {
@@ -9,11 +15,14 @@ public sealed class IpcSharedRequest
     private readonly ReadOnlyMemory<byte> _request;
     private readonly int _responseBytes;
 
-    /// <summary>Creates it.</summary>
-    /// <param name="connection">Where the request goes.</param>
-    /// <param name="request">The whole message.</param>
-    /// <param name="responseBytes">The largest response in bytes. A longer one breaks the protocol.</param>
-    /// <param name="runContinuationsAsynchronously">Has no effect.</param>
+    /// <summary>Creates an object that sends the specified request on a connection.</summary>
+    /// <param name="connection">The connection on which the request is sent.</param>
+    /// <param name="request">The complete request, including its header.</param>
+    /// <param name="responseBytes">
+    /// The maximum size of the response in bytes. A longer response counts as a protocol violation, and closes the
+    /// connection.
+    /// </param>
+    /// <param name="runContinuationsAsynchronously">This parameter has no effect.</param>
     public IpcSharedRequest(
         IpcConnection connection,
         ReadOnlyMemory<byte> request,
