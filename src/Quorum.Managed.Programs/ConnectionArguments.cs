@@ -13,39 +13,45 @@ internal sealed class ConnectionArguments
     private readonly Option<QuorumEndpoint?> _endpoint = ParsedOption.Create<QuorumEndpoint?>(
         "--endpoint",
         "ENDPOINT",
-        "Where corosync listens: automatic, abstract:NAME or unix:/PATH. " +
-        $"Default: ${QuorumEndpoint.EnvironmentVariable}, else automatic.",
+        "Where corosync listens: abstract:NAME for an abstract socket, unix:/PATH for a socket file, or automatic to " +
+        $"try the usual places. Default: the environment variable {QuorumEndpoint.EnvironmentVariable} if it is set, " +
+        "otherwise automatic.",
         QuorumEndpoint.Parse);
 
     private readonly Option<string?> _sharedMemory = ParsedOption.Create<string?>(
         "--shm-dir",
         "DIRECTORY",
-        $"Where the daemon's /dev/shm is mounted here. Default: {Defaults.SharedMemoryDirectory}.",
+        "The absolute path at which this process sees corosync's /dev/shm, for example in a container. Default: " +
+        $"{Defaults.SharedMemoryDirectory}.",
         ParsedOption.ParseAbsolutePath);
 
     private readonly Option<uint[]?> _trustedUids = ParsedOption.Uids(
-        "--trust-uid", "Trust a listener that runs as this uid, besides root and yourself; can be repeated.");
+        "--trust-uid",
+        "Also trust corosync if it runs as the user with this uid. By default, the process behind corosync's socket " +
+        "must run as root or as your own user. Can be repeated.");
 
     private readonly Option<int?> _maxMessageSize = ParsedOption.Number(
         "--max-message-size",
         "BYTES",
-        $"The size of each of the connection's three rings in /dev/shm, {WireLimits.MinMaxMessageSize} to " +
-        $"{LargestMessageSize}. Default: {Defaults.MaxMessageSize}, or {WireLimits.MinMaxMessageSize} " +
-        "for commands that follow quorum.",
+        "The size in bytes of each of the three ring buffers that a connection to corosync has in /dev/shm. Default: " +
+        $"{Defaults.MaxMessageSize}, but {WireLimits.MinMaxMessageSize} for the connection on which wait, exec and " +
+        $"quorum-gateway monitor quorum. Must be between {WireLimits.MinMaxMessageSize} and {LargestMessageSize}. " +
+        "Connections for configuration keys, leases and elections may use another size.",
         WireLimits.MinMaxMessageSize,
         LargestMessageSize);
 
     private readonly Option<QuorumModel?> _model = ParsedOption.Choice(
         "--model",
-        "Which kind of notifications to use: v1, which needs corosync 3.1.0, or v0, which shows neither the ring's " +
-        "node nor which nodes joined and left. Default: v1, or v0 if the daemon has no v1.",
+        "Which version of corosync's quorum notifications to use. v1 needs corosync 3.1.0 or newer. v0 does not " +
+        "report which nodes joined and left, and its ring ids lack the node id. Default: v1 if corosync supports it, " +
+        "otherwise v0.",
         ("v0", QuorumModel.V0),
         ("v1", QuorumModel.V1));
 
     private readonly Option<bool> _assumeV1 = new("--assume-model-v1")
     {
-        Description = "Only for corosync 3 and newer: use model v1 without first checking for corosync 2.x, which " +
-            "can crash when it is asked for v1.",
+        Description = "Request version v1 of the quorum notifications without first checking corosync's version. Use " +
+            "this only with corosync 3 or newer, because corosync 2.x can crash when it is asked for v1.",
     };
 
     private readonly bool _usesQuorum;

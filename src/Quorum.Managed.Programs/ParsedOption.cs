@@ -78,16 +78,16 @@ internal static class ParsedOption
     // The monitor has the same limits as these two options.
     public static Option<TimeSpan?> MaxStaleness() => Duration(
         "--max-staleness",
-        "How old corosync's last answer may be before the state is unknown. " +
-        "It is safest to stay below twice corosync's token timeout. " +
-        $"Default: {QuorumMonitorOptions.DefaultMaxStaleness.AsArgument()}.",
+        "The maximum age of corosync's last answer. If that answer is older, the quorum state counts as unknown. " +
+        $"Default: {QuorumMonitorOptions.DefaultMaxStaleness.AsArgument()}. It is safest to stay below twice " +
+        "corosync's token timeout (totem.token).",
         TimeSpan.FromMilliseconds(10),
         TimeSpan.FromHours(1));
 
     public static Option<TimeSpan?> LeaseMargin(string mode) => Duration(
         "--lease-margin",
-        $"With {mode}: how much earlier than corosync's consensus timeout the lease ends. " +
-        $"Default: {new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
+        $"With {mode}: the safety margin of the lease. The lease is this much shorter than corosync's consensus " +
+        $"timeout would allow. Default: {new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1));
 

@@ -133,7 +133,8 @@ internal sealed class ClusterTableCommand(
         DaemonArguments arguments = DaemonArguments.ForAnswer(command, usesQuorum);
         Option<bool> follow = new("--follow")
         {
-            Description = "Follow the changes until a signal: a live table on a terminal, else lines.",
+            Description = "Keep running and show each change, until Ctrl-C or another signal stops the command. On a "
+                + "terminal, the output is a live table. Otherwise each change is printed as a line.",
         };
         command.Add(follow);
         command.SetAction((result, cancellationToken) =>

@@ -13,15 +13,19 @@ internal static class LinksCommand
     {
         Option<bool> all = new("--all")
         {
-            Description = "Show which node sees which. Asks quorum-gateway on the other nodes, which get half of "
-                + "--timeout to answer.",
+            Description = "Show the links of all nodes, so that you can see which nodes reach each other. This asks "
+                + "quorum-gateway on each of the other nodes. The gateways have half of --timeout to answer.",
         };
         Option<int?> port = ParsedOption.Number(
-            "--port", "PORT", $"The gateways' port for --all. Default: {LinksOfAll.GatewayPort}.", 1, 65535);
+            "--port",
+            "PORT",
+            $"With --all: the port on which the other nodes' gateways listen. Default: {LinksOfAll.GatewayPort}.",
+            1,
+            65535);
         Command command = ClusterTableCommand.Create(
             host,
             "links",
-            "List this node's links to the other nodes.",
+            "List the network links from this node to the other nodes.",
             static (view, _) => Table(view),
             usesQuorum: false,
             widenOf: (result, timeout) => (result.GetValue(all), result.GetValue(port)) switch

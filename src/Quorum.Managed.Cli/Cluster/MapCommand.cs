@@ -21,20 +21,25 @@ internal sealed class MapCommand(
         Command command = new("map", "Show the keys of corosync's configuration map, with their values.");
         Argument<string> prefix = new("PREFIX")
         {
-            Description = "What the keys begin with. Default: all keys.",
+            Description = "Show only the keys that begin with this text. Default: all keys.",
             Arity = ArgumentArity.ZeroOrOne,
             DefaultValueFactory = static _ => string.Empty,
         };
-        Option<bool> stats = new("--stats") { Description = "Show the statistics map instead." };
+        Option<bool> stats = new("--stats")
+        {
+            Description = "Show corosync's statistics instead of its configuration.",
+        };
         Option<bool> allowUnsafe = new("--allow-unsafe-listing")
         {
-            Description = "List the statistics even if corosync may be older than 3.1.4. Such a version can crash when "
-                + "you do.",
+            Description = "With --stats: list the statistics even if corosync may be older than 3.1.4. Those versions "
+                + "can crash when their statistics are listed. Versions 3.1.4 and 3.1.5 are safe, but need this option "
+                + "because they cannot be distinguished from older ones.",
         };
         Option<bool> follow = new("--follow")
         {
-            Description = "Then print each change until a signal. For statistics these are new and deleted keys, and "
-                + "the values of a single key.",
+            Description = "After listing the keys, print each change until Ctrl-C or another signal stops the command. "
+                + "With --stats, only new and deleted keys are reported, unless PREFIX is the full name of one key. In "
+                + "that case, changes of its value are reported too.",
         };
         command.Add(prefix);
         command.Add(stats);

@@ -14,7 +14,8 @@ internal static class NodesCommand
     public static Command Create(CommandHost host) => ClusterTableCommand.Create(
         host,
         "nodes",
-        "List the nodes: id, name, votes, whether each is a member, and addresses.",
+        "List the nodes of the cluster. Each row shows a node's id, name, votes and addresses, and whether it is a "
+        + "member.",
         Table,
         usesPacemaker: true);
 

@@ -14,7 +14,7 @@ internal sealed class DaemonArguments
 
     private readonly Option<TimeSpan?> _timeout;
 
-    private readonly Option<bool> _json = new("--json") { Description = "Print JSON, one object a line." };
+    private readonly Option<bool> _json = new("--json") { Description = "Print JSON, one object per line." };
 
     private DaemonArguments(Command command, string timeoutDescription, bool usesQuorum)
     {
@@ -27,8 +27,8 @@ internal sealed class DaemonArguments
     // For commands that ask the daemon: --timeout limits the wait for its answer.
     public static DaemonArguments ForAnswer(Command command, bool usesQuorum = true) => new(
         command,
-        $"How long to wait for an answer: 500ms, 5s, 2m, or a number of seconds. "
-        + $"Default: {DefaultTimeout.AsArgument()}.",
+        "How long to wait for an answer from corosync. Write a duration such as 500ms, 5s or 2m, or a number of "
+        + $"seconds. Default: {DefaultTimeout.AsArgument()}.",
         usesQuorum);
 
     // For commands that wait for quorum: --timeout limits that wait. exec prints no JSON. It accepts --json, as its
@@ -36,7 +36,11 @@ internal sealed class DaemonArguments
     public static DaemonArguments ForQuorum(Command command, bool printsJson = true)
     {
         DaemonArguments arguments = new(
-            command, "How long to wait for quorum: 500ms, 5s, 2m, or a number of seconds. Default: no limit.", true);
+            command,
+            "How long to wait for quorum (with --leader, for leadership) before giving up. Write a duration such as "
+            + "500ms, 5s or 2m, or a number of seconds. Default: no limit. With exec, the limit applies only to the "
+            + "first start of CMD.",
+            true);
         arguments._json.Hidden = !printsJson;
         return arguments;
     }
@@ -71,8 +75,9 @@ internal sealed class MonitorArguments
 
     private readonly Option<TimeSpan?> _recovery = ParsedOption.Duration(
         "--recovery-settle",
-        "How long to distrust \"quorate\" after corosync was silent for longer than --max-staleness. "
-        + "Default: until corosync's record of its stalls shows that the answer is not outdated.",
+        "How long to wait before trusting corosync's answer \"quorate\" again, after corosync has not answered for "
+        + "longer than --max-staleness. Its first answers after such a stall can be outdated. By default there is no "
+        + "fixed time, and the answer is trusted once corosync's own statistics show no recent stall.",
         TimeSpan.Zero,
         TimeSpan.FromHours(1));
 

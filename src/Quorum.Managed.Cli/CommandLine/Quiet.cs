@@ -9,7 +9,8 @@ internal static class Quiet
     {
         Option<bool> option = new("--quiet")
         {
-            Description = "Print only what went wrong: the exit code is the answer. For cron.",
+            Description = "Print nothing unless something goes wrong. The exit code gives the answer. Use this in cron "
+                + "jobs.",
         };
         command.Add(option);
         return option;

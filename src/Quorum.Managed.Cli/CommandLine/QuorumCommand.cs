@@ -10,9 +10,15 @@ internal static class QuorumCommand
     private const string Name = "quorum";
 
     private const string Description =
-        "Tells whether this node of a corosync cluster has quorum. " +
-        "Exit codes: 0 quorate or done, 1 not quorate (links: one is down; map: no such key; leaders: nobody leads), " +
-        "2 unknown (no answer from corosync), 64 usage.";
+        "Show whether this node of a corosync cluster has quorum.\n\nExit codes:\n" +
+        "  0    This node is quorate, or the command succeeded.\n" +
+        "  1    This node is not quorate. Some commands use 1 differently:\n" +
+        "       links: a link is down.\n" +
+        "       map: no key was found.\n" +
+        "       leaders: an election has no leader, or no election was found.\n" +
+        "  2    The answer is unknown, for example because corosync is down.\n" +
+        "  64   The command line is invalid.\n" +
+        "\nRun \"quorum COMMAND --help\" for the exit codes of each command.";
 
     // A problem repeats what the user wrote, of any length.
     private const int LongestProblem = 500;
@@ -83,17 +89,54 @@ internal static class QuorumCommand
     // What the help and the man page of a command say at their end.
     public static string? ExitCodesOf(string command) => command switch
     {
-        "status" or "check" or "wait" => "Exit codes: 0 quorate, 1 not quorate, 2 unknown, 64 wrong usage.",
-        "watch" => "Exit codes: 0 ended by a signal, 2 corosync could not be reached at the start, 64 wrong usage.",
-        "nodes" => "Exit codes: 0 shown, 2 not known, 64 wrong usage.",
-        "links" => "Exit codes: 0 all are up, 1 one is down, 2 not known, 64 wrong usage.",
-        "leaders" => "Exit codes: 0 shown, 1 nobody leads, 2 not known, 64 wrong usage.",
-        "map" => "Exit codes: 0 shown, 1 no such key, 2 not known, 64 wrong usage.",
-        "exec" => "Exit code: that of CMD (128 + n after signal n); 1 if quorum was lost (--lost-exit-code); 125 if a "
-            + "process of CMD could not be ended; 126 or 127 if CMD cannot be run; with --timeout, 1 or 2 if this node "
-            + "did not become quorate in time; 128 + n if signal n ended exec before CMD ran; 2 if exec's guard failed "
-            + "before CMD ran; 64 usage; 134 if exec had no memory or no processes left.",
-        "simulate" or "demo" => "Exit codes: 0 done, 2 cannot listen, 64 wrong usage.",
+        "status" or "check" or "wait" => "\n\nExit codes:\n" +
+            "  0    This node is quorate.\n" +
+            "  1    This node is not quorate.\n" +
+            "  2    The state is unknown, for example because corosync is down.\n" +
+            "  64   The command line is invalid.\n" +
+            "\n\"check --without\" and \"wait --leader\" ask a different question. For\n" +
+            "them, 0 means yes, 1 means no, and 2 means unknown.",
+        "watch" => "\n\nExit codes:\n" +
+            "  0    The command was stopped by a signal, such as Ctrl-C.\n" +
+            "  2    corosync could not be reached at the start (see --wait).\n" +
+            "  64   The command line is invalid.",
+        "nodes" => "\n\nExit codes:\n" +
+            "  0    The nodes were listed, or a signal stopped --follow.\n" +
+            "  2    The members are unknown, for example because corosync is down.\n" +
+            "  64   The command line is invalid.",
+        "links" => "\n\nExit codes:\n" +
+            "  0    All links are up, or a signal stopped --follow.\n" +
+            "  1    At least one link is down or not enabled.\n" +
+            "  2    It is unknown whether all links are up.\n" +
+            "  64   The command line is invalid.",
+        "leaders" => "\n\nExit codes:\n" +
+            "  0    Every listed election has a leader.\n" +
+            "  1    A listed election has no leader, or no election was found.\n" +
+            "  2    A leader is unknown, for example because corosync is down.\n" +
+            "  64   The command line is invalid.",
+        "map" => "\n\nExit codes:\n" +
+            "  0    The keys were listed, or a signal stopped --follow.\n" +
+            "  1    No key begins with PREFIX.\n" +
+            "  2    The keys could not be read from corosync.\n" +
+            "  64   The command line is invalid.",
+        "exec" => "\n\nExit codes:\n" +
+            "If CMD exits by itself, or after you send a signal to exec, exec\n" +
+            "returns CMD's exit code. The other codes are:\n" +
+            "  1      Quorum was lost, and CMD was stopped (--lost-exit-code).\n" +
+            "  1      --timeout expired before CMD could start.\n" +
+            "  2      --timeout expired, and the state of this node is unknown.\n" +
+            "  2      exec's guard (a watchdog process) failed before CMD started.\n" +
+            "  64     The command line is invalid, or the lease is too short to\n" +
+            "         stop CMD in time (see --grace).\n" +
+            "  125    One of CMD's processes could not be killed.\n" +
+            "  126    CMD could not be run.\n" +
+            "  127    CMD was not found.\n" +
+            "  128+n  Signal n ended CMD, or ended exec before CMD started.\n" +
+            "  134    exec ran out of memory or processes.",
+        "simulate" or "demo" => "\n\nExit codes:\n" +
+            "  0    The simulation ended normally, or was stopped by a signal.\n" +
+            "  2    The simulator could not listen at its address, or it failed.\n" +
+            "  64   The command line is invalid.",
         _ => null,
     };
 

@@ -7,20 +7,22 @@ internal sealed class CandidateArguments
 {
     private readonly Option<LeaderSource?> _source = ParsedOption.Choice(
         "--leader-source",
-        "With --leader: who chooses the leader. Give all nodes the same. If the cluster has Pacemaker, give pacemaker: "
-        + "automatic elects while Pacemaker is stopped, even beside a leader that is cut off. Default: automatic, "
-        + "which follows Pacemaker where it runs and elects elsewhere.",
+        "With --leader: who chooses the leader. Use the same value on all nodes. Default: automatic, which leaves the "
+        + "choice to Pacemaker if Pacemaker is running or corosync.conf has two_node: 1, and otherwise holds an "
+        + "election. With --lease-duration, automatic always holds an election. If the cluster has Pacemaker, use "
+        + "pacemaker, because automatic can elect a second leader while Pacemaker is stopped and the first leader is "
+        + "cut off.",
         ("automatic", LeaderSource.Automatic),
         ("pacemaker", LeaderSource.Pacemaker),
         ("election", LeaderSource.Election));
 
     private readonly Option<TimeSpan?> _duration = ParsedOption.Duration(
         "--lease-duration",
-        "With --leader: elect the leader, and let it keep the lead for this long while it hears nothing from the "
-        + "cluster. With 15s on three nodes, CMD keeps running when another node dies. In return, the next leader "
-        + "starts later when the leader's node dies. Give all nodes the same: two can lead if their durations differ. "
-        + "Set or change it only while all nodes are members. "
-        + "Default: corosync's consensus timeout; a shorter value changes nothing.",
+        "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. With 15s on "
+        + "three nodes, CMD keeps running when another node dies, but replacing a dead leader takes longer. Setting "
+        + "any value selects an election instead of Pacemaker. To avoid two leaders, use the same value on all nodes, "
+        + "and set or change it only while all nodes are members. Default: corosync's consensus timeout, which also "
+        + "applies if your value is shorter. At most 10m.",
         TimeSpan.Zero,
         LeaderElectionOptions.MaxLeaseDuration);
 

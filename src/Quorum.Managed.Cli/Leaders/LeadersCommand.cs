@@ -8,10 +8,12 @@ internal static class LeadersCommand
 {
     public static Command Create(CommandHost host)
     {
-        Command command = new("leaders", "Show who leads each election, since when, and whether Pacemaker chose it.");
+        Command command = new(
+            "leaders",
+            "Show which node leads each election, since when, and whether Pacemaker chose it.");
         Argument<string?> name = new("NAME")
         {
-            Description = "The election. Default: all.",
+            Description = "The name of the election to show. Default: all elections.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         command.Add(name);

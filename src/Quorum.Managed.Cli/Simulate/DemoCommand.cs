@@ -34,12 +34,13 @@ internal sealed class DemoCommand(CommandHost host, QuorumSimulator simulator, d
 
     public static Command Create(CommandHost host)
     {
-        Option<double> speed = SimulateArguments.Speed("How many times faster, 0.1 to 1000.");
-        Option<bool> json = new("--json") { Description = "Print JSON, one object a line." };
+        Option<double> speed = SimulateArguments.Speed(
+            "How many times faster than normal the demo runs. Must be above 0 and at most 1000.");
+        Option<bool> json = new("--json") { Description = "Print JSON, one object per line." };
         Command command = new(
             "demo",
-            "See quorum lost and won back in twenty seconds: a simulated cluster of three nodes, and a live watch of " +
-            "it. Needs no corosync.")
+            "Watch a simulated cluster of three nodes lose and regain quorum. The demo takes twenty seconds, and " +
+            "does not need corosync.")
         {
             speed,
             json,

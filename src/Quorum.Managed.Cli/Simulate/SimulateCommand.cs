@@ -13,8 +13,9 @@ internal static class SimulateCommand
     {
         Command command = new(
             "simulate",
-            "Serve a simulated cluster to any client, also native ones. Commands on standard input change the " +
-            "cluster: try help.");
+            "Run a simulated cluster that clients can connect to in place of corosync. Programs that use the native " +
+            "libquorum can connect too. To change the cluster, type commands on standard input. Type help to list " +
+            "them.");
         SimulateArguments arguments = new(command);
         command.SetAction((result, cancellationToken) =>
         {
@@ -76,47 +77,57 @@ internal sealed class SimulateArguments
     private readonly Option<IpcAddress?> _endpoint = ParsedOption.Create<IpcAddress?>(
         "--endpoint",
         "ENDPOINT",
-        "Where to listen: abstract:NAME or unix:/PATH. Native clients look at abstract:quorum. " +
-        $"Default: abstract:{DefaultName}.",
+        "Where the simulator listens: abstract:NAME for an abstract socket, or unix:/PATH for a socket file. " +
+        $"Programs that use the native libquorum connect to abstract:quorum. Default: abstract:{DefaultName}.",
         ParseAddress);
 
     private readonly Option<int?> _nodes = ParsedOption.Number(
-        "--nodes", "N", "How many nodes there are. Default: 3.", 1, WireLimits.MaxNodes);
+        "--nodes", "N", "The number of nodes in the simulated cluster. Default: 3.", 1, WireLimits.MaxNodes);
 
     private readonly Option<int[]> _votes = ParsedOption.Create(
         "--votes",
         "LIST",
-        "The votes of each node, beginning with node 1: --votes 2,1,1. Also sets the number of nodes. " +
-        "Default: one vote each.",
+        "The votes of each node, beginning with node 1, for example --votes 2,1,1. The list also sets the number of " +
+        "nodes, and overrides --nodes. Default: one vote for each node.",
         ParseVotes);
 
     private readonly Option<SimulatedQuorum?> _quorum = ParsedOption.Create<SimulatedQuorum?>(
         "--quorum",
         "LINES",
-        "corosync.conf's quorum section, or options of it: --quorum \"two_node: 1\". Separate several options with " +
-        "semicolons or line breaks.",
+        "The quorum settings of the simulated cluster, written as in corosync.conf. Pass the whole quorum section, " +
+        "or only its options, for example --quorum \"two_node: 1\". Separate several options with semicolons or line " +
+        "breaks.",
         ParseQuorum);
 
     private readonly Option<int?> _node = ParsedOption.Number(
         "--node",
         "K",
-        "The node whose view is served. 0 serves every node, node K at ENDPOINT-K. Default: 1.",
+        "The id of the simulated node that clients connect to. Default: 1. Use 0 to serve all nodes at once. Each " +
+        $"node then listens at the endpoint with its id appended, for example abstract:{DefaultName}-2.",
         0,
         WireLimits.MaxNodes);
 
     private readonly Option<IpcConnectionType?> _transport = ParsedOption.Choice(
         "--transport",
-        "How clients are served. Default: shm.",
+        "How clients exchange messages with the simulator: through shared memory (shm) or through sockets (socket). " +
+        "Default: shm.",
         ("shm", IpcConnectionType.SharedMemory),
         ("socket", IpcConnectionType.Socket));
 
     private readonly Option<SimulationScript?> _script = ParsedOption.Create<SimulationScript?>(
-        "--script", "FILE", "What happens at which time, for example: at 2s leave 3.", ReadScript);
+        "--script",
+        "FILE",
+        "A file of commands that change the cluster at given times. Write one command per line, for example \"at 2s " +
+        "leave 3\".",
+        ReadScript);
 
-    private readonly Option<double> _speed = Speed("How many times faster the script runs.");
+    private readonly Option<double> _speed = Speed(
+        "With --script: how many times faster than normal the script runs. Must be above 0 and at most 1000.");
 
     private readonly Option<uint[]?> _uids = ParsedOption.Uids(
-        "--allow-uid", "A user besides root and yourself who may connect; can be repeated.");
+        "--allow-uid",
+        "Also allow the user with this uid to connect. By default, only root and your own user can connect. Can be " +
+        "repeated.");
 
     public SimulateArguments(Command command)
     {

@@ -10,8 +10,8 @@ internal static class StatusCommand
     {
         Command command = new(
             "status",
-            "Show whether this node is quorate, which nodes are in its partition, the votes, and what is wrong with " +
-            "links, services and fencing.");
+            "Show whether this node is quorate, and why. The report lists the nodes on this node's side of the " +
+            "cluster, the votes, and any problems with links, services and fencing.");
         DaemonArguments arguments = DaemonArguments.ForAnswer(command);
         command.SetAction((result, cancellationToken) => StatusAnswer.GiveAsync(
             host,

@@ -8,10 +8,16 @@ internal static class WaitCommand
     public static Command Create(CommandHost host)
     {
         Command command = new(
-            "wait", "Wait until this node is quorate, even if corosync has yet to start. --timeout limits the wait.");
+            "wait",
+            "Wait until this node is quorate. This works even if corosync has not started yet. Use --timeout to limit "
+            + "the wait.");
         DaemonArguments daemon = DaemonArguments.ForQuorum(command);
         MonitorArguments arguments = new(
-            command, daemon, "Wait until this node leads the election NAME, not only until it is quorate.");
+            command,
+            daemon,
+            "Wait until this node is quorate and is also the leader of the election NAME. This only watches the "
+            + "election, and does not take part in it. If --timeout expires while this node is not the leader, the "
+            + "exit code is 1, or 2 if the state is unknown.");
         Option<bool> quiet = Quiet.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {

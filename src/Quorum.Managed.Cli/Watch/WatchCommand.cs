@@ -9,13 +9,13 @@ internal static class WatchCommand
     {
         Command command = new(
             "watch",
-            "Show every change of membership and quorum as it happens: a live table on a terminal, otherwise a line " +
-            "for each change. Ctrl-C ends it.");
+            "Show every change of membership and quorum as it happens. On a terminal, the output is a live table. "
+            + "Otherwise each change is printed as a line. Press Ctrl-C to stop.");
         DaemonArguments arguments = DaemonArguments.ForAnswer(command);
         Option<bool> wait = new("--wait")
         {
-            Description = "If the first connection to corosync fails, say why and keep trying, instead of exiting "
-                + "with 2. Use it for a service or a pod that can start before corosync.",
+            Description = "If the first connection to corosync fails, print the reason and keep trying, instead of "
+                + "exiting with code 2. Use this in a service or a pod that can start before corosync.",
         };
         command.Add(wait);
         command.SetAction((result, cancellationToken) => StopSignals.ShowAsync(

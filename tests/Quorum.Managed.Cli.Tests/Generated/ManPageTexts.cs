@@ -9,13 +9,13 @@ internal static class ManPageTexts
     {
         "quorum" => ("ask corosync whether this node has quorum",
         [
-            ("quorum status", "Show whether this node has quorum, why, and what brings it back."),
+            ("quorum status", "Show whether this node has quorum and why, and how to get lost quorum back."),
             ("quorum check --without . && systemctl reboot", "Reboot this node if the others stay quorate without it."),
         ]),
         "quorum-status" => ("show whether this node has quorum, and why",
         [
-            ("quorum status", "Show the answer, the members and the votes, and say what brings quorum back."),
-            ("quorum status --json | jq .votesToSpare", "Print how many votes can be lost before quorum is."),
+            ("quorum status", "Show the quorum state, the members and the votes, and how to get lost quorum back."),
+            ("quorum status --json | jq .votesToSpare", "Print how many votes can be lost without losing quorum."),
         ]),
         "quorum-watch" => ("follow changes of quorum and membership",
         [
@@ -24,20 +24,20 @@ internal static class ManPageTexts
         ]),
         "quorum-check" => ("ask once whether this node has quorum",
         [
-            ("quorum check || echo stay away", "Say so unless this node certainly has quorum."),
+            ("quorum check || echo stay away", "Print a warning if this node is not quorate, or if that is unknown."),
             ("quorum check --without . && systemctl reboot", "Reboot this node if the others stay quorate without it."),
             ("quorum check --quiet && /usr/local/bin/backup.sh",
-                "In a crontab: run the job with quorum, and send no mail without it."),
+                "In a crontab: run the job only if this node is quorate. If it is not, cron sends no mail."),
         ]),
         "quorum-nodes" => ("list the nodes of the cluster",
         [
-            ("quorum nodes", "List id, name, votes, state and addresses."),
+            ("quorum nodes", "List each node's id, name, votes, state and addresses."),
             ("quorum nodes --follow", "Show a live table until Ctrl-C."),
         ]),
         "quorum-links" => ("list this node's links to the other nodes",
         [
-            ("quorum links || echo a link is down", "Say so if a link is down, or if that is not known."),
-            ("quorum links --all", "Show which node sees which. The other nodes need a quorum-gateway."),
+            ("quorum links || echo a link is down", "Print a warning if a link is down, or if that is unknown."),
+            ("quorum links --all", "Show which nodes reach each other. The other nodes must run quorum-gateway."),
         ]),
         "quorum-map" => ("show corosync's configuration and statistics",
         [
@@ -54,25 +54,25 @@ internal static class ManPageTexts
             ("quorum wait --timeout 5m", "Wait for at most 5 minutes, for example after a reboot."),
             ("quorum wait --leader cron-leader --timeout 1m --quiet && /usr/local/bin/backup.sh",
                 "In a crontab of each node: run the job on the node where the service quorum-leader@cron-leader leads. "
-                + "The minute covers a leader that has just died."),
+                + "The timeout leaves time to replace a leader that has just died."),
         ]),
         "quorum-exec" => ("run a command only while this node has quorum",
         [
             ("quorum exec --restart -- /usr/sbin/my-service",
-                "Run the service with quorum, and again when quorum is back."),
+                "Run the service while this node is quorate, and start it again when quorum is back."),
             ("quorum exec --restart --leader billing --lease-duration 15s -- /usr/sbin/my-service",
-                "On every node of three without Pacemaker: run the service on one node at a time."),
+                "On each of three nodes, without Pacemaker: run the service on one node at a time."),
             ("quorum exec --restart --leader billing --leader-source pacemaker -- /usr/sbin/my-service",
                 "On every node: run the service where Pacemaker runs the leader resource billing."),
         ]),
         "quorum-simulate" => ("serve a simulated corosync cluster",
         [
-            ("quorum simulate", "Serve node 1 of three. Type help for the commands that change the cluster."),
+            ("quorum simulate", "Simulate node 1 of three. Type help to list the commands that change the cluster."),
             ("QUORUM_ENDPOINT=abstract:quorum-simulator quorum status", "In another terminal: ask the simulated node."),
         ]),
         "quorum-demo" => ("see a simulated node lose and regain quorum",
         [
-            ("quorum demo", "Play for twenty seconds. It needs no corosync."),
+            ("quorum demo", "Run the demo, which takes twenty seconds and does not need corosync."),
         ]),
         "quorum-gateway" => ("serve a node's quorum over HTTP, to Prometheus and in a file",
         [
