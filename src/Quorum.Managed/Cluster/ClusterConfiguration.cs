@@ -55,6 +55,13 @@ internal sealed record ClusterConfiguration(
             && (same.Name, same.Votes) == (node.Value.Name, node.Value.Votes))
         && Votes?.Options == other.Votes?.Options;
 
+    // Whether both readings show the same node list and the same settings hash.
+    public bool AgreesWith(ClusterConfiguration other) =>
+        HasSameNodes(other)
+        && (LocalNode, Hash) == (other.LocalNode, other.Hash)
+        && Nodes.All(node => (node.Value.Addresses ?? []).SequenceEqual(
+            other.Nodes[node.Key].Addresses ?? [], StringComparer.Ordinal));
+
     // This is what a refused reload has left of the accepted configuration. The daemon's own state stays the new one.
     public ClusterConfiguration RestoredFrom(ClusterConfiguration accepted) => accepted with
     {

@@ -81,7 +81,7 @@ internal sealed partial class Checker
     private void CheckRequests(Client client)
     {
         UserProcess process = client.Process;
-        (Moment since, int[] requestsBefore, int connectsBefore, bool wasCalm) = client.Counted;
+        (Moment since, int[] requestsBefore, int connectsBefore, int listsBefore, bool wasCalm) = client.Counted;
         bool isCalm = client.Published is { Snapshot.IsQuorate: true } && IsCalm(client) && _changedAt < Now
             && Cluster.Network.IsWhole;
         if (isCalm == wasCalm && Now - since < Window)
@@ -91,7 +91,7 @@ internal sealed partial class Checker
 
         int[] counts = [.. client.Requests.Zip(requestsBefore, static (now, before) => now - before)];
         (int requests, int connects) = (counts.Sum(), client.Connects - connectsBefore);
-        client.Counted = (Now, [.. client.Requests], client.Connects, isCalm);
+        client.Counted = (Now, [.. client.Requests], client.Connects, client.NewNodeLists, isCalm);
         Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
         Require(connects < 200, $"{process} connects {connects} times in 5 s");
         if (!isCalm || !wasCalm || _changedAt > since
@@ -103,10 +103,11 @@ internal sealed partial class Checker
 
         QuorumMonitorOptions options = client.Published!.Value.Options;
         bool isLeased = options.Assurance == QuorumAssurance.Leased;
+        int newLists = client.NewNodeLists - listsBefore;
         foreach (Service service in Enum.GetValues<Service>())
         {
             Require(
-                counts[(int)service] <= MostRequests(client, options, service) * (world.HasHadBursts ? 2 : 1),
+                counts[(int)service] <= MostRequests(client, options, service, newLists) * (world.HasHadBursts ? 2 : 1),
                 $"{process} sends {counts[(int)service]} requests to {service} in 5 s while all is well");
         }
 
@@ -130,15 +131,15 @@ internal sealed partial class Checker
 
     // In 5 s. A lease sends pairs of messages, reads three timeouts for each, and asks corosync after each and twice in
     // between. It also reads the timeouts up to three times a second, and the node list every 10 s. IncludeNames reads
-    // that list every 5 s.
-    private double MostRequests(Client client, QuorumMonitorOptions options, Service service)
+    // that list every 5 s. A new list is read a second time.
+    private double MostRequests(Client client, QuorumMonitorOptions options, Service service, int newLists)
     {
         double pairs =
             options.Assurance == QuorumAssurance.Leased ? 1 + (Window / world.Setup.ShortestPairInterval) : 0;
         double timeouts = Math.Sign(pairs) * 15;
         double asked = Math.Max(2 * pairs, timeouts);
         double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0)
-            + RepairReadings(client);
+            + RepairReadings(client) + newLists;
         int nodes = client.Process.Node.Configuration.Nodes;
         return service switch
         {

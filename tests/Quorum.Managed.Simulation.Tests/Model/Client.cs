@@ -5,6 +5,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal sealed class Client(UserProcess process, string name)
 {
     private readonly List<(Moment Until, Timing Timing)> _timings = [];
+    private readonly Dictionary<bool, string> _nodeLists = [];
     private object? _leasedMonitor;
     private bool _sawCandidates;
 
@@ -18,9 +19,12 @@ internal sealed class Client(UserProcess process, string name)
 
     public int Connects { get; private set; }
 
-    // Both counts at the beginning of some seconds, and whether all was well then.
-    public (Moment Since, int[] Requests, int Connects, bool IsCalm) Counted { get; set; } =
-        (default, new int[4], 0, false);
+    // How often it has read a node list for the first time, or after a real change.
+    public int NewNodeLists { get; private set; }
+
+    // These counts at the beginning of some seconds, and whether all was well then.
+    public (Moment Since, int[] Requests, int Connects, int NewNodeLists, bool IsCalm) Counted { get; set; } =
+        (default, new int[4], 0, 0, false);
 
     // The attempts that have failed in a row, since it last connected to that service or to quorum.
     public Dictionary<Service, (int Count, Moment Since)> Failures { get; } = [];
@@ -140,6 +144,13 @@ internal sealed class Client(UserProcess process, string name)
         {
             Failures.Clear();
         }
+    }
+
+    // The names and the votes are read apart, so each list is new to both readers.
+    public void NoteNodeList(string file, bool isForNames)
+    {
+        NewNodeLists += _nodeLists.GetValueOrDefault(isForNames) == file ? 0 : 1;
+        _nodeLists[isForNames] = file;
     }
 
     // The clock can be set for the second time between an answer and the reading of the record: QuorumSession.

@@ -46,6 +46,10 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
         if (id == CmapIterInitRequest.Id)
         {
             _listed = (CmapIterInitRequest.Read(request).Prefix, "");
+            if (_listed.Prefix is "nodelist." && !Daemon.HasRefused)
+            {
+                Client.NoteNodeList(Daemon.AcceptedFile, isForNames: _trackers.Count > 0);
+            }
         }
 
         if (id == ReceivedCmapTrackAdd.Id)

@@ -55,6 +55,11 @@ internal sealed class Daemon
     // Whether it has refused its last reload.
     public bool HasRefused => !Keys.ContainsKey(Configuration.OwnPosition);
 
+    // The node list and the quorum section, as one text.
+    public string AcceptedFile =>
+        string.Join(' ', Keys.Where(static key => IsOfFile(key.Key)).Select(static key => $"{key}")
+            .Order(StringComparer.Ordinal));
+
     public List<Session> Sessions { get; } = [];
 
     // The daemons that are in its ring, with itself.
@@ -249,9 +254,9 @@ internal sealed class Daemon
         }
 
         Node.JudgeRing();
-
-        static bool IsOfFile(string key) => key.Split('.')[0] is "nodelist" or "quorum";
     }
+
+    private static bool IsOfFile(string key) => key.Split('.')[0] is "nodelist" or "quorum";
 
     // The first node gets the name that corosync.conf has now.
     public void Rename()

@@ -15,7 +15,7 @@ internal sealed class RecordedCmap : IDisposable
     private readonly RawDaemon _daemon;
     private readonly Task _serving;
     private Dictionary<string, CmapValue> _keys = [];
-    private (int Requests, string Recording)? _reload;
+    private (int Requests, Action Change)? _reload;
     private CmapMap _map = CmapMap.Configuration;
     private (string Prefix, string Last) _list;
 
@@ -30,6 +30,8 @@ internal sealed class RecordedCmap : IDisposable
 
     public bool IsReloadDue => _reload is not null;
 
+    public int Listings { get; private set; }
+
     public void Show(string recording)
     {
         string path = $"{Repository.Root}/tests/Quorum.Managed.Tests/Cluster/Recordings/{recording}.txt";
@@ -40,8 +42,10 @@ internal sealed class RecordedCmap : IDisposable
         _reload = null;
     }
 
+    public void ShowAfter(int requests, string recording) => ChangeAfter(requests, () => Show(recording));
+
     // corosync reloads in one step, between two requests.
-    public void ShowAfter(int requests, string recording) => _reload = (requests, recording);
+    public void ChangeAfter(int requests, Action change) => _reload = (requests, change);
 
     public void Set(string key, CmapValue value) => _keys[key] = value;
 
@@ -73,9 +77,10 @@ internal sealed class RecordedCmap : IDisposable
         while (peer.Socket.Poll(Wait.Bound, SelectMode.SelectRead) && peer.Socket.Available > 0)
         {
             byte[] request = peer.ReadRequest();
-            if (_reload is (0, string recording))
+            if (_reload is (0, Action change))
             {
-                Show(recording);
+                _reload = null;
+                change();
             }
             else if (_reload is var (requests, later))
             {
@@ -100,6 +105,7 @@ internal sealed class RecordedCmap : IDisposable
         if (id == CmapIterInitRequest.Id)
         {
             _list = (CmapIterInitRequest.Read(request).Prefix, "");
+            Listings += _list.Prefix is ClusterConfiguration.NodeListPrefix ? 1 : 0;
             return new CmapHandleResponse(id, CorosyncError.Ok, 1).WriteTo(answer);
         }
 
