@@ -8,7 +8,7 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Information, "This node is {State}")]
     public static partial void Quorate(this ILogger logger, string state);
 
-    [LoggerMessage(3, LogLevel.Warning, "This node is {State}")]
+    [LoggerMessage(3, LogLevel.Warning, "This node's quorum state is {State}")]
     public static partial void NotQuorate(this ILogger logger, string state);
 
     [LoggerMessage(4, LogLevel.Warning, "The state file and the command get \"not quorate\": {State}")]
@@ -26,13 +26,13 @@ internal static partial class Log
     [LoggerMessage(102, LogLevel.Information, "The state file {Path} is written again")]
     public static partial void StateFileWritten(this ILogger logger, string path);
 
-    [LoggerMessage(103, LogLevel.Error, "The command of --on-change cannot be started: {Problem}")]
+    [LoggerMessage(103, LogLevel.Error, "The --on-change command cannot be started: {Problem}")]
     public static partial void HookNotStarted(this ILogger logger, string problem);
 
-    [LoggerMessage(104, LogLevel.Warning, "The command of --on-change ended with {ExitCode}")]
+    [LoggerMessage(104, LogLevel.Warning, "The --on-change command ended with exit code {ExitCode}")]
     public static partial void HookFailed(this ILogger logger, int exitCode);
 
-    [LoggerMessage(105, LogLevel.Warning, "The command of --on-change took longer than {Limit} and was killed")]
+    [LoggerMessage(105, LogLevel.Warning, "The --on-change command took longer than {Limit} and was killed")]
     public static partial void HookKilled(this ILogger logger, TimeSpan limit);
 
     [LoggerMessage(106, LogLevel.Information, "Listening on {Address}")]
@@ -44,7 +44,7 @@ internal static partial class Log
         "The process that writes the state file was killed or hangs. Another one is started")]
     public static partial void KeeperLost(this ILogger logger);
 
-    [LoggerMessage(108, LogLevel.Warning, "The command of --on-change cannot be killed: {Problem}")]
+    [LoggerMessage(108, LogLevel.Warning, "The --on-change command cannot be killed: {Problem}")]
     public static partial void HookNotKilled(this ILogger logger, string problem);
 
     [LoggerMessage(109, LogLevel.Critical, "The gateway has failed and ends")]
@@ -124,8 +124,9 @@ internal static class LogLines
 internal sealed class StateLog(Monitors monitors, GatewayOptions options, ILogger<NodeWatch> logger)
 {
     private const string OnlyBoth =
-        "With two nodes a leased yes lasts only while both are members: if one is gone, the other cannot know "
-        + "whether it is alone. With fencing, use --assurance live: then the other keeps running.";
+        "With two nodes, an output that uses a lease reports quorate only while both are members: if one is gone, the "
+        + "other cannot know whether it is alone. With fencing, use --assurance live: then the remaining node keeps "
+        + "running.";
 
     private LoggedState? _ready;
     private LoggedState? _alone;

@@ -161,8 +161,11 @@ internal static class IpcOptionNames
 
     public static string MaxMessageSize { get; set; } = nameof(IpcConnectionOptions.MaxMessageSize);
 
+    public static string SharedMemoryDirectory { get; set; } = nameof(IpcConnectionOptions.SharedMemoryDirectory);
+
     // The remedy after a connection was closed. Null in command-line programs, whose users cannot make a new connection
     // themselves.
     public static string? Reconnect { get; set; } =
-        "Make a new connection: this one stays closed, even when the daemon is back. A monitor does that by itself.";
+        "A monitor reconnects by itself. Without one, make a new connection: this one stays closed, even when the "
+        + "daemon is back.";
 }

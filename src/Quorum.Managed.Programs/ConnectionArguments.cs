@@ -102,6 +102,7 @@ internal sealed class ConnectionArguments
     {
         OptionNames.TrustedUids = "--trust-uid";
         OptionNames.MaxMessageSize = "--max-message-size";
+        OptionNames.SharedMemoryDirectory = "--shm-dir";
         OptionNames.AssumeModelV1 = "--assume-model-v1";
         OptionNames.LeaseMargin = "--lease-margin";
         OptionNames.LeaseDuration = "--lease-duration";

@@ -198,7 +198,7 @@ public sealed class HookTests : SimulatedFixture
     public async Task Command_that_fails_or_is_no_command_is_said()
     {
         await using GatewayProcess gateway = await StartLiveAsync("--on-change", "no-such-command");
-        await gateway.UntilLoggedAsync("ended with 127");
+        await gateway.UntilLoggedAsync("ended with exit code 127");
         Assert.That((await gateway.UntilAsync("quorate")).Code, Is.EqualTo(200));
     }
 

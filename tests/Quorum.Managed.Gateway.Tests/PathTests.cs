@@ -124,7 +124,7 @@ public sealed class PathTests : SimulatedFixture
             "several attempts");
 
         // On a busy machine an attempt can time out, and the problem is news again after that.
-        bool[] lines = [.. gateway.Process.Error.Split("This node is unknown").Skip(1).Select(IsMissingFile)];
+        bool[] lines = [.. gateway.Process.Error.Split("quorum state is unknown").Skip(1).Select(IsMissingFile)];
         Assert.That(lines, Has.Some.True, gateway.Process.Error);
         Assert.That(lines.Zip(lines.Skip(1)), Has.None.EqualTo((true, true)), gateway.Process.Error);
 

@@ -86,7 +86,7 @@ public sealed class HostingTests : HostFixture
             logs.GetLogsAsync(), static line => line.Level > LogLevel.Information, "a warning");
         await host.StopAsync();
         Assert.That(
-            warning.Message, Does.StartWith("Quorum is unknown: Disconnected, ").And.Contain("without-daemon"));
+            warning.Message, Does.StartWith("Quorum is unknown (Disconnected): ").And.Contain("without-daemon"));
     }
 
     [Test]
@@ -105,7 +105,7 @@ public sealed class HostingTests : HostFixture
             await Wait.ForAsync(logger.Collector.GetLogsAsync(), static line => line.Id.Id == 4, "a warning");
         Assert.That(
             warning.Message,
-            Is.EqualTo("Quorum is unknown: Stale, no recent answer: either corosync or this process is held up"));
+            Is.EqualTo("Quorum is unknown (Stale): no recent answer: either corosync or this process is held up"));
     }
 
     [Test]

@@ -61,7 +61,8 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
             $"the command gets no fencing token: {ConfigurationReader.RefusedReload}.",
         (true, { Nodes.Count: 2 }) =>
             "with two nodes --strict runs the command only while both are members: when one is gone, the other cannot "
-            + "know whether it is alone. Fencing or a quorum device with a plain exec keeps it running.",
+            + "know whether it is alone. To keep the command running on one node, set up fencing or a quorum device, "
+            + "and leave out --strict.",
         (false, { IsTwoNode: true, Nodes.Count: 2 }) =>
             "this cluster has two_node: 1. After a cut both nodes stay quorate and both run the command, unless fencing "
             + "ends one of them.",

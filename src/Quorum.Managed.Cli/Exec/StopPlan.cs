@@ -50,6 +50,6 @@ internal readonly record struct StopPlan(TimeSpan? GivenGrace, TimeSpan? MinRema
         string remedy = longest > TimeSpan.Zero
             ? $"Use --grace {Durations.Format(longest).Replace(" ", "", StringComparison.Ordinal)} or less."
             : "Raise totem.consensus.";
-        return $"a --grace of {Durations.Format(given)} does not fit {period} at the timeouts of this cluster. {remedy}";
+        return $"a --grace of {Durations.Format(given)} is too long for {period} at this cluster's timeouts. {remedy}";
     }
 }

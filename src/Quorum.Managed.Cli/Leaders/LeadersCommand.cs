@@ -39,7 +39,7 @@ internal static class LeadersCommand
         int exitCode = shown.All(static pair => pair.Value is not null) ? ExitCodes.Done : ExitCodes.NothingFound;
         if (doubt is not null)
         {
-            host.WriteError("not known: " + doubt.Text);
+            host.WriteError("cannot tell " + doubt.Text);
             shown = [.. shown.ExceptBy(doubt.Elections, static pair => pair.Key, StringComparer.Ordinal)];
             exitCode = doubt.Elections.Length == 0 ? ExitCodes.Done : ExitCodes.Unknown;
             if (shown.Length == 0)
@@ -106,8 +106,8 @@ internal static class LeadersCommand
         if (pacemaker.WhyNot is { } whyNot)
         {
             // Pacemaker may have chosen a leader where no program names one.
-            string open = unled.Length == 0 ? "" : $"{WhoLeads(unled)}, and ";
-            return new(unled, $"{open}the leaders that Pacemaker has chosen, because {whyNot}. Ask as root on a node "
+            string open = unled.Length == 0 ? "" : $"{WhoLeads(unled)}, or ";
+            return new(unled, $"{open}which leaders Pacemaker has chosen, because {whyNot}. Ask as root on a node "
                 + "where 'crm_mon -1' answers.");
         }
 

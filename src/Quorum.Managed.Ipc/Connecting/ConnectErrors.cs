@@ -17,6 +17,13 @@ internal static class ConnectErrors
 
     private const string IsCorosyncRunning = "Is corosync running on this node (systemctl status corosync)?";
 
+    // How the default endpoints of quorum simulate and of QuorumSimulator begin.
+    private const string SimulatorName = "quorum-simulator";
+
+    private const string StartTheSimulator =
+        "This is a simulator's address. Start 'quorum simulate', and use an endpoint that it prints. If the simulator "
+        + "is running, check that it has not stopped this node.";
+
     // As soon as that file exists, no native program reaches a corosync that was started without it, and Pacemaker's
     // neither.
     private const string ShareNetwork =
@@ -56,7 +63,9 @@ internal static class ConnectErrors
                 $"There is no socket at {address.Value}.", IsCorosyncRunning + " " + EnableSocketFiles),
             (Errno.ECONNREFUSED, false) => (
                 $"Nobody listens at the abstract address '{address.Value}' in this network namespace.",
-                IsCorosyncRunning + " " + ShareNetwork),
+                address.Value.StartsWith(SimulatorName, StringComparison.Ordinal)
+                    ? StartTheSimulator
+                    : IsCorosyncRunning + " " + ShareNetwork),
             (Errno.EACCES, _) => (
                 $"The socket {address} cannot be reached: permission denied.",
                 "Check the permissions of the socket and of the directories above it."),

@@ -50,8 +50,8 @@ internal static class MapErrors
             $"The shared-memory directory {directory} {problem}.",
             errno == Errno.EMFILE
                 ? IpcErrors.RaiseFileLimit
-                : "Set it to the path at which the host's /dev/shm is mounted here "
-                    + "(docker run -v /dev/shm:/run/host-shm: /run/host-shm).");
+                : $"Set {IpcOptionNames.SharedMemoryDirectory} to the path at which the host's /dev/shm is mounted "
+                    + "here (docker run -v /dev/shm:/run/host-shm: /run/host-shm).");
     }
 
     public static IpcException CannotOpenFile(string path, string directory, int errno, Exception? cause)
@@ -66,8 +66,8 @@ internal static class MapErrors
             Errno.ENOENT => (
                 "does not exist here.",
                 "This process does not see the daemon's /dev/shm: share the host's /dev/shm with this container "
-                    + "(docker run -v /dev/shm:/dev/shm, or --ipc=host), or set the shared-memory directory to the path "
-                    + $"where it is mounted (now {directory})."),
+                    + "(docker run -v /dev/shm:/dev/shm, or --ipc=host), or set "
+                    + $"{IpcOptionNames.SharedMemoryDirectory} to the path where it is mounted (now {directory})."),
             Errno.EACCES or Errno.EPERM => (
                 "cannot be opened: permission denied.",
                 "The file belongs to the uid that the daemon saw for this process: "

@@ -17,6 +17,11 @@ internal static class OptionNames
         set => IpcOptionNames.MaxMessageSize = value;
     }
 
+    public static string SharedMemoryDirectory
+    {
+        set => IpcOptionNames.SharedMemoryDirectory = value;
+    }
+
     public static string? Reconnect
     {
         set => IpcOptionNames.Reconnect = value;

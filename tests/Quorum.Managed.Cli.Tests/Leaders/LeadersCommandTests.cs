@@ -60,7 +60,7 @@ public sealed class LeadersCommandTests
         {
             CommandRun run = await RunAsync(simulator, command);
             Assert.That((run.ExitCode, run.Out), Is.EqualTo((ExitCodes.Unknown, "")));
-            Assert.That(run.Error, Does.StartWith("quorum: not known: ").And.Contain("'crm_mon -1'"));
+            Assert.That(run.Error, Does.StartWith("quorum: cannot tell ").And.Contain("'crm_mon -1'"));
         }
     }
 
@@ -75,7 +75,7 @@ public sealed class LeadersCommandTests
         await using CpgConnection pacemaker = await JoinAsync(simulator, "crmd\0");
         CommandRun run = await RunAsync(simulator, "leaders");
         Assert.That((run.ExitCode, run.Out), Is.EqualTo((2, "")));
-        Assert.That(run.Error, Does.Contain("not known: who leads " + _name));
+        Assert.That(run.Error, Does.Contain("cannot tell who leads " + _name));
     }
 
     [Test]

@@ -23,7 +23,7 @@ public sealed class UnseenLeaderTests
         CommandResult result = await cluster.RunAsync(command);
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
-        Assert.That(result.Error, Does.StartWith("quorum: not known: who leads").And.Contain("not quorate"));
+        Assert.That(result.Error, Does.StartWith("quorum: cannot tell who leads").And.Contain("not quorate"));
     }
 
     // A node that was just cut off says "quorate" until it has formed a ring of its own.
@@ -60,7 +60,7 @@ public sealed class UnseenLeaderTests
         Assert.That((named.ExitCode, named.Error), Is.EqualTo((0, "")));
         Assert.That(named.Output, Does.StartWith("billing: node1"));
         Assert.That((all.ExitCode, all.Output), Is.EqualTo((2, named.Output)));
-        Assert.That(all.Error, Does.Contain("not known: who leads reports,"));
+        Assert.That(all.Error, Does.Contain("cannot tell who leads reports,"));
     }
 
     // corosync reports the loss of a node a moment before Pacemaker does.
@@ -85,7 +85,7 @@ public sealed class UnseenLeaderTests
         CommandResult result = await cluster.RunAsync(command);
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((code, output)), result.Error);
-        Assert.That(result.Error, code == 2 ? Does.Match("not known: who leads billing, .* last saw") : Is.Empty);
+        Assert.That(result.Error, code == 2 ? Does.Match("cannot tell who leads billing, .* last saw") : Is.Empty);
     }
 
     private static RecordedCluster WithoutPacemaker() => new(script: FakeCrmMon.Outcomes["NotRunning"].Script);

@@ -12,7 +12,8 @@ public sealed class MappingErrorTests : ErrorTableFixture
     public async Task Shared_memory_not_shared()
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync(new() { PrivateSharedMemory = true });
-        Expect(() => ConnectTo(cluster.Node(1)), "does not exist here", "-v /dev/shm:/dev/shm");
+        Expect(
+            () => ConnectTo(cluster.Node(1)), "does not exist here", "-v /dev/shm:/dev/shm", "SharedMemoryDirectory");
     }
 
     [Row("The daemon went away while its shared memory was being mapped.")]

@@ -49,7 +49,7 @@ public sealed class RequestErrorTests : ErrorTableFixture
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync();
         using QuorumConnection connection = ConnectTo(cluster.Node(1));
         await cluster.KillAsync(1);
-        Expect(() => connection.GetQuorate(), "closed the connection, or died", "new connection");
+        Expect(() => connection.GetQuorate(), "closed the connection, or died. A monitor reconnects", "new connection");
     }
 
     [Row("The daemon closed the connection, or died.")]

@@ -21,6 +21,15 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
+    public void Connect_to_a_simulator_that_does_not_run_names_the_simulator_and_not_corosync()
+    {
+        IpcConnectionOptions options =
+            Options with { Addresses = [IpcAddress.Abstract($"quorum-simulator-{Guid.NewGuid():N}")] };
+        IpcException e = Assert.Throws<IpcException>(() => IpcConnection.Connect(options))!;
+        Assert.That(e.Message, Does.Contain("'quorum simulate'").And.Not.Contain("corosync"));
+    }
+
+    [Test]
     public void Connect_without_options_names_the_argument([Values] bool async) => Assert.That(
         async () => async ? await IpcConnection.ConnectAsync(null!) : IpcConnection.Connect(null!),
         Throws.ArgumentNullException.With.Property("ParamName").EqualTo("options"));

@@ -337,7 +337,8 @@ public sealed class ElectionTests
         await Wait.UntilAsync(() => _candidates.TrueForAll(static one => one.Election.Error is not null), "an error");
         Assert.That(
             _candidates[0].Election.Error!.Message,
-            Does.Contain("three nodes").And.Contain("let Pacemaker choose the leader"));
+            Does.Contain("three nodes").And.Contain("let Pacemaker choose the leader")
+                .And.Contain("set Source to Pacemaker").And.Contain("--leader-source pacemaker"));
     }
 
     // The other node was removed from the cluster, and this line was not.

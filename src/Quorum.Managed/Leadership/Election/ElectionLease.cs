@@ -7,7 +7,8 @@ namespace Quorum.Managed;
 internal sealed class ElectionLease : IAsyncDisposable
 {
     private const string UsePacemaker =
-        "let Pacemaker choose the leader: add an ocf:quorum:leader resource, and use LeaderSource.Pacemaker";
+        "let Pacemaker choose the leader: add an ocf:quorum:leader resource, and set Source to Pacemaker "
+        + "(quorum exec: --leader-source pacemaker)";
 
     private static readonly SharedObjects<Key, QuorumMonitor> Monitors = new();
 

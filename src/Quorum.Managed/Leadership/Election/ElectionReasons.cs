@@ -18,8 +18,7 @@ internal static class ElectionReasons
     public const string Joining = "this process has not joined the other candidates yet";
 
     public const string NoLease =
-        "this node has no lease yet. It gets one when corosync has a stable ring, and the leases of earlier rings are "
-        + "over";
+        "this node has no lease yet. It gets one when the membership is stable and earlier leases have expired";
 
     public const string EndedLeader = "a leader may have just ended, and its last writes get time to arrive";
 
@@ -40,8 +39,8 @@ internal static class ElectionReasons
             null when needed is { } need && durations.Own >= need.Least =>
                 $"One fault of another node needs a {Option} of {TextOf(need)}, and this process has "
                 + $"{TextOf(durations.Own)}. Check whether this node was cut off, or packets are being lost",
-            null => $"Messages stall when any node dies, is cut off or loses packets. A longer {Option} keeps a leader "
-                + "working through the trouble of other nodes"
+            null => $"Messages stall when any node dies, is cut off or loses packets. A longer {Option} keeps the "
+                + "leader working when other nodes fail"
                 + (needed is { } need ? $". {Advice(need)}" : ""),
         };
 

@@ -127,6 +127,7 @@ public sealed class ModelCheckTests
         {
             Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
             Assert.That(error.Message, Does.Contain("QuorumModel.V0").And.Contain("AssumeModelV1"));
+            Assert.That(error.Message, Does.Contain("Except in an election"), "which has neither option");
             Assert.That(error.Message, Does.Contain(_directory + "/cmap"));
             Assert.That(peer.RequestRing.WriteIndex, Is.Zero);
         });
