@@ -1,5 +1,6 @@
-// A table that all processes of a cluster share. To run it on each of three nodes: dotnet run --project samples/Table
-// -- 3 Each line KEY=VALUE on standard input is a write, and every other line prints the table.
+// A table that all processes of a cluster share. To run it on each of three nodes:
+//     dotnet run --project samples/Table -- 3
+// Each line KEY=VALUE on standard input is a write, and every other line prints the table.
 using System.Globalization;
 using Quorum.Managed;
 using Samples.Table;

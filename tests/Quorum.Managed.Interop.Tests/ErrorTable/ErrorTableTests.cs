@@ -2,7 +2,10 @@ using System.Reflection;
 
 namespace Quorum.Managed.Interop.Tests;
 
-/// <summary>docs/errors.md is complete: each message has a test that brings it about, and each test its message.</summary>
+/// <summary>
+/// Each message of docs/errors.md has a test that brings it about, and the page has the message of each such test.
+/// The library can have further messages, which neither the page nor these tests know.
+/// </summary>
 [NotWith(Surroundings.OtherReleases, "It needs no daemon.")]
 public sealed class ErrorTableTests
 {
