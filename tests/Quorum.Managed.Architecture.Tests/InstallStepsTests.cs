@@ -39,8 +39,8 @@ public sealed class InstallStepsTests
     [Test]
     public async Task Command_for_the_newest_release_also_finds_the_next_release()
     {
-        string command = PackageFeed.Read("docs/install.md").Split('`')
-            .Single(static part => part.Contains("git checkout", StringComparison.Ordinal));
+        string command = PackageFeed.Read("docs/install.md").Split('\n')
+            .Single(static line => line.Contains("git checkout", StringComparison.Ordinal));
         string found = await RunAsync(
             $"""
             {MakeOrigin}
