@@ -53,7 +53,7 @@ internal sealed record NodeLinks(
             IPAddress?[] exact = node == local
                 ? own
                 : [.. states.GetValueOrDefault(node)?.Links.Select(static link => Parse(link.Destination)) ?? []];
-            addresses[node] = list.Count > 1 ? Correct(list, exact, own) : list;
+            addresses[node] = list.Count > 1 ? Correct(list, exact, own) : [.. list];
         }
 
         return new NodeLinks(local, addresses, problem is null ? states : null, problem)
