@@ -21,7 +21,8 @@ internal sealed record ExecOptions(
     // Whether the guard locks its memory, because it shares a memory.high with the command.
     public bool LocksMemory { get; init; }
 
-    // After a loss of quorum all processes get SIGTERM at once, because time is short and each of them may do harm.
+    // Whether all processes get SIGTERM at once after a loss of quorum. They do unless --kill-mode is mixed, because
+    // time is short and each of them may do harm.
     public bool LossToAll => KillMode != Cli.KillMode.Mixed;
 
     // As without exec: a signal to CMD reaches its first process, and a signal from the terminal the whole job.

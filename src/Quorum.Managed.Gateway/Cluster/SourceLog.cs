@@ -41,7 +41,8 @@ internal sealed class SourceLog(
         }
     }
 
-    // The text of an error can differ from attempt to attempt, so only the first one is logged.
+    // The text of an error can differ from attempt to attempt, so only one is logged: the first that is seen after the
+    // source has failed for longer than ReconnectGrace.
     private void Follow(string source, Exception? error)
     {
         if (error is null)

@@ -8,7 +8,8 @@ namespace Quorum.Managed.Testing;
 // ring knew before. Measured: protocol-docs/daemon-behaviour.md, "Who is quorate".
 internal sealed class QuorumRule(QuorumType type, IReadOnlyCollection<NodeState> nodes)
 {
-    // The largest sum of all votes, including a device's, because the sum is counted in 32 bits.
+    // The limit for the nodes' votes together, and for expected_votes. A device's votes come on top, and the total
+    // still fits into 32 bits.
     public const int MostVotes = 1_000_000_000;
 
     public QuorumType Type => type;
