@@ -80,7 +80,8 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
         }
     }
 
-    // The end of a term is a fixed time after the reading of the clock, so it is compared with the reading before.
+    // An elected term reports an end that is at most ElectionRule.MaxRemaining after the time at which it is asked. So
+    // compare with _now, which was read before _end: a later time could make a healthy term look too short.
     public override bool CanStart(TimeSpan held) => _end is not { } end || Plan.CanStart(end - _now);
 
     // An elected term that is lost is never renewed. One that is only near its end may be.

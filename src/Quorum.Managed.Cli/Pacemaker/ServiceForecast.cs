@@ -41,7 +41,8 @@ internal enum NoForecast
     // The cluster has no Pacemaker, or this user may not or cannot ask it, as in a container.
     PacemakerNotAvailable,
 
-    // The cluster uses Pacemaker, which could have answered.
+    // The cluster uses Pacemaker and nothing shows that this user cannot ask it, but no usable answer came. Also used
+    // if the result depends on whether yellow nodes take services, and that could not be read.
     PacemakerMissed,
 
     // corosync's last answer is about another membership than Pacemaker's.

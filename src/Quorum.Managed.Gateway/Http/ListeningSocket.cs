@@ -93,7 +93,8 @@ internal sealed class ListeningSocket(ListenAddress address) : IDisposable
     // Kestrel's own method leaves the socket open if it cannot be bound, and each attempt would cost a descriptor.
     private static Socket Bind(EndPoint endPoint)
     {
-        // Only for TCP does .NET let a socket take a port at which connections of an earlier process are closing.
+        // .NET sets SO_REUSEADDR only for ProtocolType.Tcp. Without it, Bind fails while connections of an earlier
+        // process are in TIME_WAIT.
         Socket socket = new(
             endPoint.AddressFamily,
             SocketType.Stream,

@@ -74,7 +74,8 @@ internal sealed class StateFile(
 
     private void Run()
     {
-        // FirstOutputs has written the file, or has given up waiting for it.
+        // Set the problem first, because this write can hang: FirstOutputs may have given up waiting for the file.
+        // Report replaces the problem when the write returns.
         problems.Set(path, "its file system does not answer");
         Report(_not.WriteTo(path));
         StartKeeper();

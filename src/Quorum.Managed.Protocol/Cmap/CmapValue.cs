@@ -21,7 +21,7 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     // A number's own bytes, in native order; the bytes behind them are zero.
     private readonly long _number;
 
-    // Of text without its NUL. Null for a number.
+    // The value's bytes. Text is kept without its NUL. Null for a number.
     private readonly byte[]? _bytes;
 
     private CmapValue(CmapValueType type, long number, byte[]? bytes)

@@ -10,7 +10,8 @@ internal sealed class GraceTimer : IDisposable
     // may have no thread yet.
     private const int OrdinaryBacklog = 16;
 
-    // How often to look again while the work is excused.
+    // How often to check again while the grace is extended, for a debugger or because the work had to wait for the
+    // thread pool.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     // A pool that makes work wait for longer is not merely busy.

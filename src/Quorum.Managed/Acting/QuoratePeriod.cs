@@ -40,8 +40,9 @@ internal sealed class QuoratePeriod(MonitorCore core, Moment began, QuoratePerio
     // The monitor renews its lease by itself.
     public Moment? RenewOrExpire() => core.LeaseEnd;
 
-    // Does not wait: HasEnded follows at once. isLost: false if only the monitor ends. Finished work hears nothing
-    // then: its callbacks can be emergency stops, and all is well.
+    // Does not wait: HasEnded may become true only a moment later. isLost: false if the monitor is only being stopped.
+    // The cancellation tokens of finished work are then not cancelled, because their callbacks can be emergency stops,
+    // and quorum was not lost.
     public void Close(bool isLost, Action<Exception>? unobservedError)
     {
         _isClosed = true;

@@ -120,7 +120,8 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
             QuorumUnknownReason.NoQuorumProvider =>
                 facts.Answer is not null && (facts.Newest is not null || isLate) ? answer : null,
 
-            // The next reading may prove the yes.
+            // The daemon has answered "quorate", but a stall is not ruled out yet. The next reading of its record of
+            // stalls may do that, so give up only if there is an error and proofTimeout has passed.
             QuorumUnknownReason.Settling => now.Error is not null && _lastLook - _start > proofTimeout ? answer : null,
             _ when now.Error is { } error => throw Rethrow(error),
             _ when facts.Answer is null => null,

@@ -19,7 +19,8 @@ internal sealed class VoteRule(VoteCount count)
 
     // Whether the remaining members stay quorate when these nodes leave, whether they shut down cleanly, one by one or
     // together, or die. Null if that depends on how they leave, or on something that corosync does not know either.
-    // A script takes a yes for permission, so an unsafe setting never gives one.
+    // Also null if they would stay quorate only by an unsafe setting, because scripts treat true as permission to stop
+    // the nodes.
     public bool? StaysQuorate(IReadOnlyCollection<ClusterNode> leaving) =>
         SettingsThatKeepQuorum(leaving).Length > 0 ? null : CorosyncStaysQuorate(leaving);
 
