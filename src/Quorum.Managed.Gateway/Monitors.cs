@@ -2,9 +2,10 @@ using System.Diagnostics;
 
 namespace Quorum.Managed.Gateway;
 
-// The monitors behind the gateway's two kinds of answers. Several nodes may be ready at the same time, so a live yes is
-// enough for that, and it continues when another node dies. Something that only one node may have, such as keepalived's
-// address, needs a lease. If the user has chosen an assurance, or if nothing needs a lease, one monitor serves both.
+// The monitors behind the gateway's two kinds of answers. Several nodes may be ready at the same time, so the state
+// Quorate of a live monitor is enough for that, and it continues when another node dies. Something that only one node
+// may have, such as keepalived's address, needs a lease. If the user has chosen an assurance, or if nothing needs a
+// lease, one monitor serves both.
 internal sealed class Monitors : IAsyncDisposable
 {
     private readonly Stopwatch _sinceStart = Stopwatch.StartNew();

@@ -152,7 +152,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
             _next = Task.Run(async () =>
             {
                 // The default grace is half of a short term, so the other half must hold KillTime. Otherwise each
-                // node would win the lead and only then refuse, and "wait --leader" would say yes on all of them.
+                // node would win the lead and only then refuse, and "wait --leader" would exit with 0 on all of them.
                 TimeSpan needed = (grace ?? StopPlan.KillTime) + StopPlan.KillTime;
                 SharedTerm term = await election.EnterTermAsync(needed, _stop.Token);
                 _ = term.Lost.UnsafeRegister(static changed => ((Action)changed!)(), _changed);

@@ -23,7 +23,7 @@ internal abstract class Permission : IDisposable
     // Whether the permission is certainly missing, and not just unknown.
     public abstract bool IsDenied { get; }
 
-    // When the last yes was asked for.
+    // When the question was asked whose answer last confirmed the permission.
     public abstract Moment ConfirmedAt { get; }
 
     // Until when a running command may run.

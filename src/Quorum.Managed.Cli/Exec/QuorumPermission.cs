@@ -4,7 +4,8 @@ namespace Quorum.Managed.Cli;
 // ends, and the grace and SIGKILL come before that. grace: from the command line; null for the default.
 internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions options, TimeSpan? grace) : Permission
 {
-    // How long the command waits for corosync.conf's votes, which its fencing token needs. A yes can come before them.
+    // How long the command waits for corosync.conf's votes, which its fencing token needs. The monitor can report
+    // Quorate before it has them.
     private static readonly TimeSpan VotesTime = TimeSpan.FromSeconds(1);
 
     private QuorumSnapshot _snapshot = monitor.Current;

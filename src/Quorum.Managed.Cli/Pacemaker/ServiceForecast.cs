@@ -32,7 +32,7 @@ internal abstract record ServiceForecast
 // Callers switch over these without a default, so that the compiler finds a case that they have forgotten.
 internal enum NoForecast
 {
-    // The answer about quorum is already no yes.
+    // Quorum would be lost, or it is not known whether it stays. That already rules out exit code 0.
     QuorumDoesNotStay,
 
     // No other node takes services.

@@ -16,7 +16,7 @@ internal static class StatusText
     {
         Line(writer, "quorate", report.State switch
         {
-            // The first line, because there is no yes that one may rely on.
+            // The warning is in the first line, because the answer "quorate" cannot be relied upon.
             QuorumState.Quorate when report.Details.View.TooManyVotes is { } warning => $"yes ({warning})",
             QuorumState.Quorate => "yes",
             QuorumState.Inquorate => "no",

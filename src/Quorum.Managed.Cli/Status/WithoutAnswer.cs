@@ -14,7 +14,7 @@ internal sealed record WithoutAnswer(
         : Quorum.StaysQuorate is null || IsInDoubt ? ExitCodes.Unknown
         : ExitCodes.Done;
 
-    // Something that counts is not known, so there is no yes.
+    // Something that counts is not known, which rules out exit code 0.
     public bool IsInDoubt => Services is ServiceForecast.Made made
         ? made.AnyContinues is null || (CountsServices && made.Uncertain.Count > 0)
         : ((ServiceForecast.Missing)Services).Reason switch

@@ -66,7 +66,7 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
     private static Judgement NotKnown(string why) =>
         new(new QuorumForecast(null, $"Not known: {why}."), [], QuorumDoesNotStay);
 
-    // Whether Pacemaker's answer is missing although it could have been had, so that there is no yes. Users who may
+    // Whether Pacemaker's answer is missing although it could have been had, which rules out exit code 0. Users who may
     // not or cannot ask Pacemaker, as in a container, still get the answer about the votes.
     private static bool IsMissed(PacemakerAnswer pacemaker) => pacemaker.Outcome switch
     {
@@ -157,7 +157,7 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
             ? $"corosync has no node '{unknown}', and {pacemaker.Note}"
         : null;
 
-    // Each word is exactly one node, or a usage error: a yes about another machine would be a wrong one.
+    // Each word is exactly one node, or a usage error: exit code 0 would be wrong if it were about another machine.
     private (List<NodeId> Named, List<PacemakerNode> Remote) Resolve(ClusterView view, PacemakerView? pacemaker)
     {
         List<NodeId> named = [];

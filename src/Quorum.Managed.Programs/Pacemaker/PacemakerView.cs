@@ -4,8 +4,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Programs;
 
 // What Pacemaker knows of the cluster, and corosync does not: whether an absent node was fenced or stopped cleanly,
-// which nodes run no services, and the state of the services. check --without and exec --pacemaker decide by it. No yes
-// about quorum may rest on it, because a node can be alive while Pacemaker takes it for gone.
+// which nodes run no services, and the state of the services. check --without and exec --pacemaker decide by it. No
+// claim that a node is or stays quorate may rest on it, because a node can be alive while Pacemaker takes it for gone.
 internal sealed record PacemakerView
 {
     // The nodes that corosync has too.

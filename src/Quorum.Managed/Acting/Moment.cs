@@ -1,8 +1,8 @@
 namespace Quorum.Managed;
 
 // A point in time of a monitor's clock. A bare number could be a time-stamp, a length or a wall clock's time, and to
-// compare two of them by mistake would say yes at the wrong time. The clock is CLOCK_BOOTTIME, which every process of
-// the machine can read: so a moment can be handed on as nanoseconds.
+// compare two of them by mistake would let a node act at the wrong time. The clock is CLOCK_BOOTTIME, which every
+// process of the machine can read: so a moment can be handed on as nanoseconds.
 internal readonly record struct Moment(long Ticks)
 {
     public long Nanoseconds => Ticks * TimeSpan.NanosecondsPerTick;

@@ -15,7 +15,8 @@ internal sealed class PauseWatch(TimeProvider time, Func<TimeSpan> collected)
     // A pause can have begun at any time during the sleep before it.
     private static readonly TimeSpan Inaccuracy = TimeSpan.FromMilliseconds(150);
 
-    // A yes or a term can also end a moment after a pause, before the answer that would have renewed it has come.
+    // The state Quorate or a term can also end a moment after a pause, before the answer that would have renewed it has
+    // come.
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(1.5);
 
     private readonly Lock _lock = new();
@@ -40,8 +41,8 @@ internal sealed class PauseWatch(TimeProvider time, Func<TimeSpan> collected)
         }
     }
 
-    // The pause that explains why a yes or a term has just ended; null if there is none. shortest: a shorter pause
-    // cannot have ended that yes or term, and must not hide a hung corosync.
+    // The pause that explains why the state Quorate or a term has just ended; null if there is none. shortest: a
+    // shorter pause cannot have ended that state or term, and must not hide a hung corosync.
     public ProcessPause? Find(TimeSpan shortest)
     {
         Moment now = time.Now();

@@ -104,7 +104,7 @@ public sealed record ClusterView
     // of a running corosync. Such a machine is in the view twice: as a member without a name, and as an absent node.
     internal NodeList RenumberedMembers { get; init; }
 
-    // Why no yes of this cluster can be relied upon: it has more votes than corosync counts. Normally null.
+    // Why this cluster's answer "quorate" cannot be relied upon: it has more votes than corosync counts. Normally null.
     internal string? TooManyVotes =>
         ConfiguredVotes is { IsCountable: false } configured ? ConfiguredVotes.TooMany(configured.MostVotes)
         : Votes is { Expected: > (uint)ConfiguredVotes.MostExpected } votes ? ConfiguredVotes.TooMany(votes.Expected)

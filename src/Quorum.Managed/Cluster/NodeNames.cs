@@ -3,7 +3,7 @@ using System.Net;
 namespace Quorum.Managed;
 
 // The one place that decides whether a name means a node. People leave out the domain, or type an address where
-// corosync.conf has no names. A name that is taken for another node's gives a yes about the wrong machine.
+// corosync.conf has no names. A name that is taken for another node's can give permission to stop the wrong machine.
 internal static class NodeNames
 {
     // The case does not count, and one of the two names may lack its domain: db2 is db2.example.com, and

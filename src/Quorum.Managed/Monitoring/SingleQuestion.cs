@@ -4,7 +4,7 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // Asks the daemon once. A monitor's rule judges the answer: this is a monitor that ends with its first answer, and that
-// takes a daemon without a record of its stalls at its word. proofTimeout: how long to try to prove a yes after an
+// takes a daemon without a record of its stalls at its word. proofTimeout: how long to try to rule out a stall after an
 // error.
 internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
 {
@@ -98,7 +98,7 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
         }
         catch (OperationCanceledException) when (core.Current is { UnknownReason: QuorumUnknownReason.Settling } now)
         {
-            // The daemon says yes, and there was no time to prove it.
+            // The daemon has answered "quorate", and there was no time to rule out a stall.
             return new SingleAnswer(now, core.Facts);
         }
     }
@@ -139,6 +139,6 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
     }
 }
 
-// IsOfOlderRing: the daemon says yes, but has a newer ring than its quorum state belongs to. So the state is not known,
-// whatever the snapshot says.
+// IsOfOlderRing: the daemon answers "quorate", but has a newer ring than its quorum state belongs to. So the state is
+// not known, whatever the snapshot says.
 internal sealed record SingleAnswer(QuorumSnapshot Snapshot, MonitorFacts Facts, bool IsOfOlderRing = false);

@@ -5,7 +5,7 @@ using Quorum.Managed.Protocol.Cfg;
 namespace Quorum.Managed;
 
 // Keeps track of the daemon's questions whether corosync may stop. The daemon only counts replies, so a second reply to
-// the same question would count as another client's reply. A stop of tracking counts as a yes too.
+// the same question would count as another client's reply. A stop of tracking counts as consent too.
 internal sealed class ShutdownQuestions(
     CfgConnection connection, Tracking<CfgTrackStartRequest, CfgTrackStopRequest> tracking)
 {
@@ -20,7 +20,7 @@ internal sealed class ShutdownQuestions(
         connection.ThrowIfDisposed();
         if (allow)
         {
-            // A yes stops corosync, so it must not be sent for a caller that has already given up.
+            // Consent lets corosync stop, so it must not be sent for a caller that has already given up.
             mode.CancellationToken.ThrowIfCancellationRequested();
         }
 

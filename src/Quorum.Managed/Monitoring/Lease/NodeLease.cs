@@ -3,9 +3,9 @@ namespace Quorum.Managed;
 // The lease of one monitor: docs/lease.md. MessageProof gives its start, LeaseTiming its length, and RingWait says when
 // a new ring may use it. It does no I/O and has no lock. QuorumEvaluator owns it.
 //
-// Invariant: while a lease of this node runs, no ring without this node gives a yes to its members. A lease runs for
-// less than consensus from a time after which every member was still in the ring. A ring that may exclude a node gives
-// no yes before consensus has passed since its members left the ring before.
+// Invariant: while a lease of this node runs, no leased monitor becomes Quorate in a ring without this node. A lease
+// runs for less than consensus from a time after which every member was still in the ring. In a ring that may exclude a
+// node, no leased monitor becomes Quorate before consensus has passed since the ring's members left the ring before.
 internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
 {
     private readonly LeaseTiming _timing = new(margin, time);
@@ -115,7 +115,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
         }
     }
 
-    // The daemon has said yes to a question that was sent after the newest notification.
+    // The daemon has answered "quorate" to a question that was sent after the newest notification.
     public void Confirmed(ConfiguredVotes? votes)
     {
         if (votes is not null && _timing.IsCurrent)

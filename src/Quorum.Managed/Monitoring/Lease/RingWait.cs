@@ -22,7 +22,7 @@ internal sealed class RingWait
     private Ring? _ring;
     private Ring? _previous;
 
-    // Null until a yes of the newest ring has been judged.
+    // Null until an answer "quorate" for the newest ring has been judged.
     public Moment? End => _ring?.End;
 
     // The counters have not been read since the newest ring was reported.

@@ -1,9 +1,9 @@
 namespace Quorum.Managed;
 
-// Decides when a yes counts again after a gap: docs/design.md, "After a gap". After a stall, a daemon still says
-// "quorate" although the other nodes have excluded it. corosync keeps a record of its stalls, and this type judges by
-// that record. It does no I/O and has no lock. The monitor's session asks the daemon, waits for RecordingTime after the
-// answer, reads the record, and reports both here.
+// Decides when the answer "quorate" counts again after a gap: docs/design.md, "After a gap". After a stall, a daemon
+// still says "quorate" although the other nodes have excluded it. corosync keeps a record of its stalls, and this type
+// judges by that record. It does no I/O and has no lock. The monitor's session asks the daemon, waits for RecordingTime
+// after the answer, reads the record, and reports both here.
 internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
 {
     // After a stall, corosync writes its record within this time from its first answer. The longest time seen was 89
@@ -79,9 +79,9 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         : WantsRecord && _wasSlow ? RecordingTime
         : LongestPause;
 
-    // The shortest silence after which a yes must be proved. Reading the record costs little. But if a daemon keeps no
-    // record, each gap means some seconds without a yes. So for such a daemon only a silence as long as the token
-    // timeout counts as a gap.
+    // The shortest silence after which a stall must be ruled out. Reading the record costs little. But if a daemon
+    // keeps no record, each gap means some seconds without the state Quorate. So for such a daemon only a silence as
+    // long as the token timeout counts as a gap.
     public TimeSpan Gap
     {
         get
@@ -148,7 +148,8 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
             + "little later.");
     }
 
-    // The daemon answered in time. confirmed: it said yes to a question that was sent after the newest notification.
+    // The daemon answered in time. confirmed: it said "quorate" to a question that was sent after the newest
+    // notification.
     // reportedAfter: the daemon reported the present ring after this time; null for a ring that it had before the
     // connection. counters: the token's counters, read before the question was sent.
     public void Answered(bool confirmed, Moment? reportedAfter, StallReading? reading, TokenState? counters)
