@@ -25,15 +25,29 @@ public sealed class HungWorkTests
         Standby,
     }
 
+    private static IEnumerable<TestCaseData> Cases => Rounds.IsLong ? AllCases : UsualCases;
+
+    // Each hang once, and each ending twice. The last argument says whether the work needs the lead, or only quorum.
+    private static IEnumerable<TestCaseData> UsualCases =>
+    [
+        new TestCaseData(Hang.BlocksItsThread, Ending.Cut, true),
+        new TestCaseData(Hang.CatchesEveryException, Ending.Sigterm, false),
+        new TestCaseData(Hang.IgnoresTheToken, Ending.StopApplication, true),
+        new TestCaseData(Hang.BlocksBeforeItsFirstAwait, Ending.Dispose, false),
+        new TestCaseData(Hang.BlocksInACallback, Ending.Standby, true),
+        new TestCaseData(Hang.BlocksThePool, Ending.Dispose, false),
+        new TestCaseData(Hang.BlocksInDispose, Ending.Standby, true),
+        new TestCaseData(Hang.HasAForegroundThread, Ending.Cut, false),
+        new TestCaseData(Hang.BlocksAnotherService, Ending.Sigterm, true),
+        new TestCaseData(Hang.BlocksAHandlerOfTheExit, Ending.StopApplication, false),
+    ];
+
     // Pacemaker's standby does not concern quorum.
-    private static IEnumerable<TestCaseData> Cases =>
+    private static IEnumerable<TestCaseData> AllCases =>
         from hang in Enum.GetValues<Hang>()
         from ending in Enum.GetValues<Ending>()
         from leads in (bool[])[true, false]
         where leads || ending != Ending.Standby
-        where Rounds.IsLong
-            || ((int)ending == ((int)hang + (3 * ((int)hang / 5))) % 5
-                && leads == ((int)hang % 2 == 0 || ending == Ending.Standby))
         select new TestCaseData(hang, ending, leads);
 
     [TestCaseSource(nameof(Cases))]
