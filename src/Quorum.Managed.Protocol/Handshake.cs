@@ -6,7 +6,7 @@ namespace Quorum.Managed.Protocol;
 /// buffers. Ask for at least <see cref="WireLimits.MinMaxMessageSize"/>. The server may grant more than you ask for.
 /// </param>
 /// <remarks>
-/// <para>After this handshake request, the client uses the same socket only to send wake-up bytes.</para>
+/// <para>After this handshake request, the client sends nothing but wake-up bytes on the same socket.</para>
 /// <para>Source: protocol-docs/handshake.md, "Request".</para>
 /// </remarks>
 public readonly record struct ConnectRequest(uint MaxMessageSize)
@@ -29,7 +29,10 @@ public readonly record struct ConnectRequest(uint MaxMessageSize)
         return new ConnectRequest(reader.UInt32(HandshakeLayout.WantedMaxMessageSize));
     }
 
-    /// <inheritdoc cref="StatusResponse.WriteTo"/>
+    /// <summary>Writes the handshake request to a buffer. Padding bytes are set to zero.</summary>
+    /// <param name="destination">The buffer to write to. It must have at least <see cref="Size"/> bytes.</param>
+    /// <returns>The number of bytes written, which is <see cref="Size"/>.</returns>
+    /// <exception cref="ArgumentException"><paramref name="destination"/> is too small.</exception>
     public int WriteTo(Span<byte> destination)
     {
         WireWriter writer = WireWriter.ForRequest(destination, HandshakeLayout.AuthenticateId, Size);

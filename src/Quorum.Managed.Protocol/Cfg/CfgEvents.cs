@@ -14,6 +14,7 @@ namespace Quorum.Managed.Protocol;
 /// corosync sends this event to all subscribed clients when someone asks it to shut down, and then waits for their
 /// replies. It waits for at most <c>cfg.shutdown_timeout</c>, which defaults to 5 s.
 /// </para>
+/// <para>No event is sent if corosync is stopped with SIGTERM or with <c>corosync-cfgtool -H --force</c>.</para>
 /// <para>Source: corosync_cfg_initialize(3), protocol-docs/cfg.md, "TESTSHUTDOWN event".</para>
 /// </remarks>
 public readonly record struct TestShutdownEvent(CfgShutdownFlags Flags) : IWireEvent<TestShutdownEvent>

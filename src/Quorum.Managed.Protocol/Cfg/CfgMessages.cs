@@ -80,9 +80,9 @@ public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequ
 }
 
 /// <summary>
-/// The response to a <see cref="GetNodeAddressesRequest"/>, with a node's IP addresses. corosync reports only one
-/// address family for all of the node's network links. So if the cluster has both IPv4 and IPv6 links, the addresses
-/// are wrong for the links of the other family.
+/// The response to a <see cref="GetNodeAddressesRequest"/>, with a node's IP addresses. The message has only one
+/// address family for all of the node's network links. So if the cluster has both IPv4 and IPv6 links, the addresses of
+/// one of these families are read incorrectly.
 /// </summary>
 /// <param name="Error">
 /// The result of the request. It is <see cref="CorosyncError.Ok"/> on success, and <see cref="CorosyncError.NotExist"/>
@@ -94,6 +94,10 @@ public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequ
 /// is neither IPv4 nor IPv6.
 /// </param>
 /// <remarks>
+/// <para>
+/// corosync reports the address family of the first link. <see cref="WriteTo"/> differs from corosync in this respect,
+/// and writes the family of the last address.
+/// </para>
 /// <para>Before version 3.1.10, corosync omits addresses that begin with two zero bytes, such as ::1.</para>
 /// <para>Source: protocol-docs/cfg.md, "GET_NODE_ADDRS".</para>
 /// </remarks>
@@ -222,7 +226,8 @@ public readonly record struct NodeStatusResponse(CorosyncError Error, CfgNodeSta
     : IWireResponse<NodeStatusResponse>
 {
     /// <summary>
-    /// The size of the message in bytes if the request succeeded. If it failed, the message has 32 bytes.
+    /// The size of the message in bytes if the request succeeded. If it failed, the message has 32 bytes, or only a
+    /// header if corosync is too old to know the request.
     /// </summary>
     public static int Size => CfgLayout.NodeStatus.Size;
 

@@ -232,7 +232,7 @@ public readonly struct CmapValue : IEquatable<CmapValue>
 
 /// <summary>The type of a value of corosync's cmap service. The numeric values are those of corosync/cmap.h.</summary>
 /// <remarks>
-/// <para>If corosync sends a value that has no name in this enum, the value is passed on unchanged.</para>
+/// <para>If corosync sends a type number that has no name in this enum, the number is passed on unchanged.</para>
 /// <para>Source: cmap_get(3), protocol-docs/cmap.md, "CMAP_GET response".</para>
 /// </remarks>
 public enum CmapValueType

@@ -31,7 +31,7 @@ public static class QuorumRequestIds
 /// request.
 /// </summary>
 /// <remarks>
-/// <para>If corosync refuses a request, the response has the id <see cref="StatusResponse.RefusalId"/>.</para>
+/// <para>The response to a request with an unknown id has the id <see cref="StatusResponse.RefusalId"/>.</para>
 /// <para>Source: protocol-docs/quorum-messages.md, "Responses".</para>
 /// </remarks>
 public static class QuorumResponseIds
@@ -248,8 +248,8 @@ public enum QuorumType
     /// <summary>No quorum provider is configured, so the node always counts as quorate (QUORUM_FREE).</summary>
     /// <remarks>
     /// According to the man page, no notifications are sent in this case. However, when a client subscribes, corosync
-    /// 3.1 still sends the node list and a quorum notification. That quorum notification has the ring id 0.0 and no
-    /// members.
+    /// 3.1 still sends a quorum notification, which has the ring id 0.0 and no members. With
+    /// <see cref="QuorumModel.V1"/>, it also sends the node list.
     /// </remarks>
     Free = 0,
 

@@ -113,6 +113,7 @@ public enum VoteQuorumFlags : uint
     /// The option <c>wait_for_all</c> is on. After a node has started or has lost quorum, it stays without quorum until
     /// all expected votes are present at the same time, or until it joins nodes that are quorate.
     /// </summary>
+    /// <remarks>If the cluster has a quorum device, joining quorate nodes does not always end the wait.</remarks>
     WaitForAll = 4,
 
     /// <summary>
