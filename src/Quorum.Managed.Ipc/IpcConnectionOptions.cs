@@ -57,7 +57,8 @@ public sealed record IpcConnectionOptions
     /// <para>If the server runs as one of these users, that user may also own the connection's files.</para>
     /// <para>
     /// Specify the ids as they appear in this process's user namespace. There, 65534 stands for every user that is not
-    /// mapped into the namespace.
+    /// mapped into the namespace. If root is not mapped, the client treats 65534 as root when it connects to an
+    /// abstract socket, even if this list is empty.
     /// </para>
     /// <para>See "Whom to believe" in protocol-docs/handshake.md in the repository.</para>
     /// </remarks>
@@ -126,8 +127,8 @@ public enum WaitStrategy
     /// <remarks>
     /// <para>
     /// A call spins only if the process can use more than one processor, and its previous call was at most a
-    /// millisecond ago. A new connection starts out spinning, and continues as long as that saves time. Otherwise only
-    /// every 16th call spins, to test whether spinning helps again.
+    /// millisecond ago. A new connection starts out spinning, and continues as long as that saves time. When spinning
+    /// no longer saves time, only every 16th call spins, to test whether spinning helps again.
     /// </para>
     /// <para>A call sleeps in the kernel, on a futex with shared memory and in ppoll with sockets.</para>
     /// <para>

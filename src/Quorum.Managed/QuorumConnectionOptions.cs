@@ -28,11 +28,12 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// </para>
     /// <para>
     /// Skip the check if cmap cannot be reached, or to save time. The check takes about as long as making one
-    /// connection, and your process runs it once for each corosync process.
+    /// connection, and your process runs it once for each corosync process. If your process cannot see corosync's
+    /// process, as in most containers, the check runs for every connection.
     /// </para>
     /// <para>
-    /// corosync's socket is always named <c>quorum</c>. A server that listens under another name is not corosync, so it
-    /// is never checked.
+    /// The socket of corosync's quorum service is always named <c>quorum</c>. A server that listens under another name
+    /// is not corosync, so it is never checked.
     /// </para>
     /// </remarks>
     public bool AssumeModelV1 { get; init; }

@@ -50,7 +50,8 @@ public sealed record QuorumEndpoint
     /// <remarks>
     /// Which of these addresses corosync uses depends on how libqb was built. At any address, the server is trusted
     /// only if it runs as root, as this process's own user, or as one of the
-    /// <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>. There is one exception. If this process is in a
+    /// user namespace into which root is not mapped, every unmapped user counts as root at the abstract socket.
     /// </remarks>
     public static QuorumEndpoint Automatic { get; } = new("automatic",
     [

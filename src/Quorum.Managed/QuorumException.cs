@@ -99,7 +99,8 @@ public sealed class QuorumConnectException : QuorumException
 }
 
 /// <summary>
-/// The exception that is thrown when corosync answers a request with an error. The connection remains usable.
+/// The exception that is thrown when corosync answers a request with an error. The connection remains usable, unless
+/// the request was to join or leave a group.
 /// </summary>
 public sealed class QuorumRefusedException : QuorumException
 {
@@ -117,7 +118,8 @@ public sealed class QuorumRefusedException : QuorumException
 /// protocol. To continue, make a new connection.
 /// </summary>
 /// <remarks>
-/// Every later call on the same connection also throws this exception. The inner exceptions contain the original cause.
+/// Every later request on the same connection also throws this exception, and the inner exceptions contain the original
+/// cause. If corosync stopped, you can still read the notifications that it had already sent.
 /// </remarks>
 public sealed class QuorumConnectionClosedException : QuorumException
 {

@@ -24,9 +24,13 @@ namespace Quorum.Managed;
 /// of them.
 /// </para>
 /// <para>
-/// After corosync has stopped, every call throws <see cref="QuorumConnectionClosedException"/>, and you must make a new
-/// connection. After <see cref="Dispose"/>, every call throws <see cref="ObjectDisposedException"/>, which corresponds
-/// to CS_ERR_BAD_HANDLE in corosync's C libraries.
+/// After corosync has stopped, requests throw <see cref="QuorumConnectionClosedException"/>, and you must make a new
+/// connection. You can still read the notifications that corosync had already sent. After the last one, reading throws
+/// the same exception.
+/// </para>
+/// <para>
+/// After <see cref="Dispose"/>, requests and attempts to read notifications throw
+/// <see cref="ObjectDisposedException"/>, which corresponds to CS_ERR_BAD_HANDLE in corosync's C libraries.
 /// </para>
 /// </remarks>
 [SuppressMessage("Design", "CA1063", Justification = NoFinalizer)]
@@ -128,8 +132,8 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     /// libquorum's CS_ERR_INVALID_PARAM.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
-    /// The connection has ended, because corosync stopped or violated the protocol. The notifications that arrived
-    /// earlier are handled before this exception is thrown.
+    /// The connection has ended, because corosync stopped or violated the protocol. If corosync stopped, the
+    /// notifications that it had already sent are handled before this exception is thrown.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The connection was disposed before or during the call. This corresponds to libquorum's CS_ERR_BAD_HANDLE.

@@ -189,7 +189,7 @@ public sealed class CfgConnection : CorosyncConnection
     /// until corosync stops waiting for them.
     /// </para>
     /// <para>
-    /// corosync 3.1.2 (Debian bullseye) never answers this call, so it fails after
+    /// corosync 3.1.2 (Debian bullseye) never answers this request, so the call fails after
     /// <see cref="CorosyncConnectionOptions.RequestTimeout"/>. With that version, dispose the connection instead.
     /// </para>
     /// </remarks>

@@ -157,8 +157,8 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// corosync's own memory once that buffer is full.
     /// </remarks>
     /// <exception cref="QuorumConnectionClosedException">
-    /// The connection has ended, because corosync stopped or violated the protocol. The notifications that arrived
-    /// earlier are returned before this exception is thrown.
+    /// The connection has ended, because corosync stopped or violated the protocol. If corosync stopped, the
+    /// notifications that it had already sent are returned before this exception is thrown.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The connection was disposed before or during the enumeration.
