@@ -27,11 +27,11 @@ internal static class CallersTable
 
     private static IEnumerable<string> Situations =>
         from priority in DaemonPriority.All
-        from load in ((int Threads, bool IsBusy)[])[(8, false), (8, true), (64, false)]
-        select Situation(priority, load.Threads, load.IsBusy);
+        from load in ((int Threads, Load Beside)[])[(8, Load.None), (8, Load.One), (8, Load.Four), (64, Load.None)]
+        select Situation(priority, load.Threads, load.Beside);
 
-    public static string Situation(DaemonPriority priority, int threads, bool isBusy) => string.Create(
-        CultureInfo.InvariantCulture, $"{priority.Name}, {threads} threads{(isBusy ? " beside a busy process" : "")}");
+    public static string Situation(DaemonPriority priority, int threads, Load beside) =>
+        string.Create(CultureInfo.InvariantCulture, $"{priority.Name}, {threads} threads{beside.Text}");
 
     public static string Title(string figure, string situation, string way) =>
         $"{figure}, {situation}, {way} (native: a handle each)";
@@ -54,5 +54,15 @@ internal static class CallersTable
 
             return text.ToString();
         }
+    }
+
+    // The busy processes beside the threads. Of two processors, one process leaves one free, and four leave none.
+    internal sealed record Load(int Processes, string Text)
+    {
+        public static Load None { get; } = new(0, "");
+
+        public static Load One { get; } = new(1, " beside a busy process");
+
+        public static Load Four { get; } = new(4, " beside four busy processes");
     }
 }

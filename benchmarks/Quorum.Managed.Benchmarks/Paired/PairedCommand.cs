@@ -18,7 +18,7 @@ internal static class PairedCommand
         ("cold-socket", context => ColdMeasure.RunAsync(context, ClusterIpc.Socket)),
         ("wait", WaitMeasure.RunAsync),
         ("callers-threads", ThreadsMeasure.RunAsync),
-        ("callers-busy", SchedulingMeasure.ThreadsBesideBusyProcessAsync),
+        ("callers-busy", SchedulingMeasure.ThreadsBesideBusyProcessesAsync),
         ("callers-backlog", BacklogMeasure.RunAsync),
         ("connect-shared-memory", context => ConnectMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("connect-socket", context => ConnectMeasure.RunAsync(context, ClusterIpc.Socket)),

@@ -29,8 +29,8 @@ internal static class SchedulingMeasure
         await CompareAsync(context, node, "one of two processors is busy", Goal.AsFast, [first, second]);
     }
 
-    // The threads, the daemon and the busy process share two processors, however many the machine has.
-    public static async Task ThreadsBesideBusyProcessAsync(PairedContext context)
+    // The threads, the daemon and the busy processes share two processors, however many the machine has.
+    public static async Task ThreadsBesideBusyProcessesAsync(PairedContext context)
     {
         if (Machine.AllowedProcessors() is not [int first, int second, ..])
         {
@@ -44,13 +44,29 @@ internal static class SchedulingMeasure
         int time = (int)plan.ThreadTime.TotalMilliseconds;
         foreach (DaemonPriority priority in DaemonPriority.All)
         {
-            if (await context.GetDaemonAsync(priority) is { } node)
+            await RunBesideAsync(priority, CallersTable.Load.One);
+            await RunBesideAsync(priority, CallersTable.Load.Four);
+        }
+
+        async Task RunBesideAsync(DaemonPriority priority, CallersTable.Load load)
+        {
+            if (await context.GetDaemonAsync(priority) is not { } node)
             {
-                string situation = CallersTable.Situation(priority, Threads, isBusy: true);
-                Series[] series = ThreadsMeasure.AddSeries(context, situation, Goal.None, Goal.None);
-                await using NodeProcess busy = StartBusyProcess(node, first, second);
+                return;
+            }
+
+            string situation = CallersTable.Situation(priority, Threads, load);
+            Series[] series = ThreadsMeasure.AddSeries(context, situation, Goal.None, Goal.None);
+            NodeProcess[] busy =
+                [.. Enumerable.Range(0, load.Processes).Select(_ => StartBusyProcess(node, first, second))];
+            try
+            {
                 string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
                 await RunPinnedAsync(node, [first, second], child, series);
+            }
+            finally
+            {
+                await Task.WhenAll(busy.Select(static process => process.DisposeAsync().AsTask()));
             }
         }
     }

@@ -70,7 +70,7 @@ internal static class ThreadsMeasure
     {
         Plan plan = context.Plan;
         bool hasGoal = threads == ThreadsOfGoal && priority == DaemonPriority.Normal;
-        string situation = CallersTable.Situation(priority, threads, isBusy: false);
+        string situation = CallersTable.Situation(priority, threads, CallersTable.Load.None);
         Series[] table = AddSeries(
             context, situation, hasGoal ? Goal.RatioAtLeast(1.3) : Goal.None, Goal.ManagedAtMost(250, "<= 250 ms"));
         Series sleeps = context.Add(
