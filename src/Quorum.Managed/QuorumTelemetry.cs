@@ -74,7 +74,7 @@ public static class QuorumTelemetry
             "quorum.monitor.basis",
             ObserveBases,
             "{monitor}",
-            "1 for what a yes rests on (attribute quorum.basis), 0 for the others.");
+            "1 for what the state Quorate is based on (attribute quorum.basis), 0 for the others.");
     }
 
     internal static void Add(QuorumMonitor monitor) => Monitors.TryAdd(monitor, 0);
