@@ -34,8 +34,9 @@ internal sealed class ConnectionArguments
         "--max-message-size",
         "BYTES",
         "The size in bytes of each of the three ring buffers that a connection to corosync has in /dev/shm. Default: " +
-        $"{Defaults.MaxMessageSize}, but {WireLimits.MinMaxMessageSize} for the connection on which wait, exec and " +
-        $"quorum-gateway monitor quorum. Must be between {WireLimits.MinMaxMessageSize} and {LargestMessageSize}. " +
+        $"{Defaults.MaxMessageSize}, but {WireLimits.MinMaxMessageSize} for the connection that the wait and exec " +
+        "commands and the gateway use to watch the quorum state. Must be between " +
+        $"{WireLimits.MinMaxMessageSize} and {LargestMessageSize}. " +
         "Connections for configuration keys, leases and elections may use another size.",
         WireLimits.MinMaxMessageSize,
         LargestMessageSize);

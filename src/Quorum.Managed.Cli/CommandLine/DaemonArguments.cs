@@ -76,8 +76,10 @@ internal sealed class MonitorArguments
     private readonly Option<TimeSpan?> _recovery = ParsedOption.Duration(
         "--recovery-settle",
         "How long to wait before trusting corosync's answer \"quorate\" again, after corosync has not answered for "
-        + "longer than --max-staleness. Its first answers after such a stall can be outdated. By default there is no "
-        + "fixed time, and the answer is trusted once corosync's own statistics show no recent stall.",
+        + "longer than --max-staleness. Its first answers after such a stall can be outdated. By default, the answer "
+        + "is trusted once corosync's own statistics show no recent stall. If they cannot be read, the default is a "
+        + "wait slightly longer than corosync's token and consensus timeouts together. With exec --strict, the default "
+        + "is to wait only for a new lease.",
         TimeSpan.Zero,
         TimeSpan.FromHours(1));
 

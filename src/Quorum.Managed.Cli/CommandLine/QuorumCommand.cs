@@ -120,14 +120,15 @@ internal static class QuorumCommand
             "  2    The keys could not be read from corosync.\n" +
             "  64   The command line is invalid.",
         "exec" => "\n\nExit codes:\n" +
-            "If CMD exits by itself, or after you send a signal to exec, exec\n" +
-            "returns CMD's exit code. The other codes are:\n" +
+            "exec returns CMD's exit code if CMD exits by itself, and also if you\n" +
+            "stop CMD by sending a signal to exec. The other codes are:\n" +
             "  1      Quorum was lost, and CMD was stopped (--lost-exit-code).\n" +
             "  1      --timeout expired before CMD could start.\n" +
             "  2      --timeout expired, and the state of this node is unknown.\n" +
             "  2      exec's guard (a watchdog process) failed before CMD started.\n" +
-            "  64     The command line is invalid, or the lease is too short to\n" +
-            "         stop CMD in time (see --grace).\n" +
+            "  64     The command line is invalid, or its options cannot work here.\n" +
+            "         For example, --grace is too long for the lease, or\n" +
+            "         Pacemaker denies access with --pacemaker.\n" +
             "  125    One of CMD's processes could not be killed.\n" +
             "  126    CMD could not be run.\n" +
             "  127    CMD was not found.\n" +

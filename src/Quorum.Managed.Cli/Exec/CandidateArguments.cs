@@ -20,7 +20,8 @@ internal sealed class CandidateArguments
         "--lease-duration",
         "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. With 15s on "
         + "three nodes, CMD keeps running when another node dies, but replacing a dead leader takes longer. Setting "
-        + "any value selects an election instead of Pacemaker. To avoid two leaders, use the same value on all nodes, "
+        + "any value selects an election instead of Pacemaker, so this option cannot be combined with --leader-source "
+        + "pacemaker. To avoid two leaders, use the same value on all nodes, "
         + "and set or change it only while all nodes are members. Default: corosync's consensus timeout, which also "
         + "applies if your value is shorter. At most 10m.",
         TimeSpan.Zero,
