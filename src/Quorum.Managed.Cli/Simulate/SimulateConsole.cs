@@ -108,8 +108,8 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
     private static IEnumerable<string> Help() =>
     [
         .. SimulationCommand.Help.Split('\n'),
-        "show                  what each node sees",
-        "quit                  end",
+        "show                  show what each node sees",
+        "quit                  end the simulation",
     ];
 
     private void Apply(string text)

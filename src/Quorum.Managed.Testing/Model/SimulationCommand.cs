@@ -23,15 +23,15 @@ public sealed class SimulationCommand
     /// A help text that describes all commands, one on each line. The lines are separated by line feeds.
     /// </summary>
     public static string Help { get; } = """
-        join N                start node N's corosync; it joins the nodes of its partition
-        leave N               stop node N's corosync in order
-        kill N                kill node N's corosync; its files stay behind
-        restart N             restart node N's corosync before the other nodes notice
-        partition 1 2 | 3     cut the links between groups of nodes
-        heal                  undo the partition
-        expected V            set the expected votes to V
-        quorate yes|no|votes  make all partitions quorate or not, or count votes again
-        say TEXT              print a text; the cluster does not change
+        join N                start corosync on node N, which joins reachable nodes
+        leave N               shut down corosync on node N cleanly
+        kill N                kill corosync on node N, leaving its files behind
+        restart N             restart corosync on node N before the other nodes notice
+        partition 1 2 | 3     split the network into these groups of nodes
+        heal                  end the network partition
+        expected V            set the cluster's expected votes to V
+        quorate yes|no|votes  force quorum on or off everywhere, or let the votes decide
+        say TEXT              print TEXT without changing the cluster
         """.ReplaceLineEndings("\n");
 
     /// <summary>The text that a <c>say</c> command prints, or <see langword="null"/> for any other command.</summary>
