@@ -107,9 +107,12 @@ public sealed record QuorumMonitorOptions
     /// <see cref="QuorumAssurance.Leased"/> it waits only for a lease.
     /// </para>
     /// <para>
-    /// If you set a value, the monitor no longer checks the statistics for pauses, and zero means that it does not wait
-    /// at all. A value shorter than the sum of the two timeouts can make the monitor trust an outdated answer. The
-    /// monitor also overlooks a pause that ended while it was disconnected, because reconnecting, such as after a
+    /// If you set a value, the monitor no longer checks the statistics for pauses, and zero turns the wait off. With
+    /// <see cref="QuorumAssurance.Leased"/>, the monitor still needs a lease.
+    /// </para>
+    /// <para>
+    /// A value shorter than the sum of the two timeouts can make the monitor trust an outdated answer. With any value,
+    /// the monitor also overlooks a pause that ended while it was disconnected, because reconnecting, such as after a
     /// restart of corosync, does not by itself start the wait.
     /// </para>
     /// </remarks>

@@ -170,9 +170,18 @@ public sealed record ClusterNode
     public string? Name { get; init; }
 
     /// <summary>
-    /// Its addresses, one for each link: those that cfg reports, or else those in corosync.conf. Empty when neither is
-    /// known.
+    /// The node's network addresses, one for each link. The list is empty if no address is known.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Each entry is normally the IP address that corosync reports. The addresses are correct even if some links use
+    /// IPv4 and others use IPv6.
+    /// </para>
+    /// <para>
+    /// If corosync cannot report an address, the entry comes from corosync.conf, and can therefore be a host name. If
+    /// it is not available there either, the entry is left out.
+    /// </para>
+    /// </remarks>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
     /// <summary>

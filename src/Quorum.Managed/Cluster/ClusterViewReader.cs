@@ -4,12 +4,25 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 /// <summary>
-/// Reads <see cref="ClusterView"/> any number of times over the same four connections. If a connection was lost, the
-/// next read connects again.
+/// Reads a <see cref="ClusterView"/> as often as you need, and keeps its connections to corosync open between reads.
 /// </summary>
 /// <remarks>
-/// Thread-safe: reads take turns. It owns no thread; between reads nothing happens. The four services are read
-/// at the same time. Each connect and each request has the time limits of the options; cancel to limit the whole.
+/// <para>
+/// If a connection is lost, for example because corosync restarts, the read that discovers the loss lists that service
+/// in <see cref="ClusterView.Missing"/>. The next read reconnects.
+/// </para>
+/// <para>
+/// This class is thread-safe. Concurrent reads run one after another. The reader has no thread of its own, and does
+/// nothing between reads.
+/// </para>
+/// <para>
+/// The reader has one connection to each of four corosync services. It first reads the quorum and cmap services in
+/// parallel, and then the votequorum and cfg services.
+/// </para>
+/// <para>
+/// The timeouts in the options apply separately to each attempt to connect and to each request, so they can add up if
+/// corosync hangs. To limit the time of a whole read, use a cancellation token.
+/// </para>
 /// </remarks>
 public sealed class ClusterViewReader : IAsyncDisposable
 {
@@ -25,13 +38,20 @@ public sealed class ClusterViewReader : IAsyncDisposable
     private readonly ServiceReader<CfgConnection> _links;
     private bool _disposed;
 
-    /// <summary>Creates it. Nothing is connected before the first read.</summary>
+    /// <summary>Creates a reader of cluster views. It does not connect to corosync until the first read.</summary>
     /// <param name="options">
-    /// How to connect to each service; <see langword="null"/> for the defaults. Only what is common to all services
-    /// counts.
+    /// The options for all of the reader's connections to corosync, or <see langword="null"/> for the defaults.
     /// </param>
-    /// <param name="clock">The clock of the times in a view. Defaults to <see cref="TimeProvider.System"/>.</param>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <param name="clock">
+    /// The clock that provides the timestamps in each view, or <see langword="null"/> for
+    /// <see cref="TimeProvider.System"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
+    /// <remarks>
+    /// If you pass a type derived from <see cref="CorosyncConnectionOptions"/>, its additional properties are ignored,
+    /// apart from <see cref="QuorumConnectionOptions.Model"/>, <see cref="QuorumConnectionOptions.FallBackToV0"/> and
+    /// <see cref="QuorumConnectionOptions.AssumeModelV1"/>, which apply to the quorum service.
+    /// </remarks>
     public ClusterViewReader(CorosyncConnectionOptions? options = null, TimeProvider? clock = null)
     {
         options ??= new CorosyncConnectionOptions();
@@ -46,9 +66,12 @@ public sealed class ClusterViewReader : IAsyncDisposable
             CfgConnection.ConnectAsync(ServiceOptions.Of<CfgConnectionOptions>(options), token));
     }
 
-    /// <summary>Reads the cluster.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The view. A service that cannot be reached is a missing part, and not an exception.</returns>
+    /// <summary>Reads a new view of the cluster from corosync, and connects first if necessary.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>
+    /// The view. A corosync service that cannot be read causes no exception, and is listed in
+    /// <see cref="ClusterView.Missing"/> instead.
+    /// </returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The reader was disposed.</exception>
     public async ValueTask<ClusterView> ReadAsync(CancellationToken cancellationToken = default)
@@ -65,8 +88,8 @@ public sealed class ClusterViewReader : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the connections, after a read that is under way.</summary>
-    /// <returns>Completes when they are closed.</returns>
+    /// <summary>Waits for any read in progress to finish, and then closes the connections to corosync.</summary>
+    /// <returns>A task that completes when the connections are closed.</returns>
     public async ValueTask DisposeAsync()
     {
         await _gate.WaitAsync().ConfigureAwait(false);

@@ -187,8 +187,8 @@ public sealed class QuorumForecast
     /// after another. It is <see langword="false"/> if the members would lose quorum, or have none now.
     /// </para>
     /// <para>
-    /// The value is <see langword="null"/> if only an unsafe setting that allows a split brain would keep the members
-    /// quorate. <c>two_node: 1</c> in a cluster of two nodes does not count as such a setting.
+    /// The value is also <see langword="null"/> if the members would stay quorate only because of an unsafe setting
+    /// that allows a split brain. <c>two_node: 1</c> in a cluster of two nodes does not count as such a setting.
     /// </para>
     /// <para>
     /// A prediction that depends on the vote of a quorum device holds for nodes that are stopped, but not for a network
