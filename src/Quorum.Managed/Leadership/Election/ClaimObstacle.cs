@@ -13,9 +13,10 @@ internal sealed class ClaimObstacle(
     // A node that starts is alone at first, and sees no Pacemaker although the others run it. Pacemaker's leader is in
     // no group while its corosync is gone, and may still work. So Pacemaker itself is looked for before each claim.
     //
-    // Some processes may still be told to follow Pacemaker. The one that it has chosen joins its own group first,
-    // and then looks whether this one has members. So at least one of the two sees the other. A group can keep members
-    // of a node that has long gone. An answer that comes too late only delays the claim.
+    // Some processes may still have Pacemaker as their source. The one that Pacemaker has chosen joins its own group
+    // first, and then checks whether the candidates' group has members. This process does the reverse, so at least one
+    // of the two sees the other. Only members on nodes of the ring count, because a group can keep members of a node
+    // that has long gone. An answer that comes too late only delays the claim.
     public async Task<QuorumException?> FindAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<CpgMember> leaders;

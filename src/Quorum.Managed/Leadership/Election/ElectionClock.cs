@@ -1,9 +1,9 @@
 namespace Quorum.Managed;
 
-// The clock from which tokens come, in milliseconds since 1970. All processes of an election share it: each message has
-// the sender's reading, and a process that hears a later one takes it over. Between messages it runs on by the time
-// since the machine's start. So it only goes forward, whatever happens to the wall clocks. And a later term has a
-// higher token even if nobody has heard of the term before.
+// The clock from which fencing tokens come, in milliseconds since 1970. All processes of an election share it: each
+// message has the sender's reading, and a process that hears a later reading adopts it. Between messages the clock
+// advances with the time since the machine's start. So it only goes forward, whatever happens to the wall clocks. And a
+// later term has a higher token even if nobody has heard of the term before.
 //
 // A moment is the time since the machine's start.
 internal sealed class ElectionClock
@@ -13,7 +13,7 @@ internal sealed class ElectionClock
     // would leave higher tokens for less than half a million years, because a token is below 2^63.
     private const long FurthestAhead = long.MaxValue - (1L << 54);
 
-    // The latest reading that counts, when the machine started.
+    // The limit for readings, as it was when the machine started. It advances with the time since then (LeavesHigher).
     private readonly long _latestAtStart;
 
     private ElectionClock(DateTimeOffset wallClock, Moment now)
@@ -28,7 +28,7 @@ internal sealed class ElectionClock
     // The highest token of a term that has begun, as far as is known here.
     public long HighestToken { get; private set; }
 
-    // The wall clock counts only where nothing is known yet. Setting the wall clock later changes nothing.
+    // Starts a clock from the wall clock, if no earlier reading is known. Setting the wall clock later changes nothing.
     public static ElectionClock Begin(DateTimeOffset wallClock, Moment now) => new(wallClock, now);
 
     // Continues from what an earlier process on this machine knew.
@@ -44,7 +44,7 @@ internal sealed class ElectionClock
         return clock;
     }
 
-    // Always above HighestToken.
+    // The current reading, which is always above HighestToken.
     public long Read(Moment now) => Math.Max(AtStart + Milliseconds(now), HighestToken + 1);
 
     // Whether an election can give a higher token than this.

@@ -7,8 +7,8 @@ internal sealed class ElectionExplainer(
     private (string? Reason, bool IsOrdinary) _wait;
     private string? _warning;
 
-    // The pause of this process that has just ended its term, or has left the work too little of it. The work's
-    // grace is not known here, and is taken as half of what a term has left at the least.
+    // Describes a pause of this process that has just ended its term, or has left the work too little of it; null if
+    // there was none. The work's grace is not known here, and is taken as half of MinRemaining.
     public string? Pause => FindPause(MinRemaining / 2);
 
     private TimeSpan MinRemaining => ElectionRule.MinRemaining(lease.MinRemaining);
@@ -47,7 +47,8 @@ internal sealed class ElectionExplainer(
 
     private string? FindPause(TimeSpan shortest) => PauseWatch.Of(time)?.Find(shortest)?.ToString();
 
-    // A healthy term outlasts a shorter pause, so such a pause must not hide that messages may be lost too.
+    // Says that messages did not get through, and adds a pause that was shorter than MinRemaining. A healthy term
+    // outlasts such a pause, so the pause must not hide that messages may be lost too.
     private string NotRenewed() =>
         ElectionReasons.NotRenewed(durations, lease.NeededDuration) + (Pause is { } pause ? $". Also, {pause}" : "");
 }

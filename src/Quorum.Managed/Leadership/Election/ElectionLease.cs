@@ -46,17 +46,18 @@ internal sealed class ElectionLease : IAsyncDisposable
     public NeededDuration? NeededDuration =>
         Facts is { } facts ? new(facts.Timing, _monitor.Votes is { HasDevice: true }) : null;
 
-    // Known with the first lease, and so before the first term.
+    // Whether this node is a cluster of its own. That is known with the first lease, and so before the first term.
     public bool IsClusterOfOne =>
         _monitor.Votes is { Nodes.Count: 1 } votes && Current is { } lease && ClusterOfOne.Is(votes, lease.Members);
 
     public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
 
-    // corosync itself says that this node cannot lead. A long lease is for silence, and does not outlast such a no.
+    // Whether corosync's own answers show that this node cannot lead. A long LeaseDuration only bridges a time without
+    // answers, so the term is then no longer extended.
     public bool IsDenied =>
         IsInquorate || _monitor.Current.UnknownReason == QuorumUnknownReason.NotExclusive || HasTwoNodes;
 
-    // What a lease has left just before it is renewed, at the least; null while the timeouts are not known.
+    // The least time that a healthy lease has left, just before it is renewed; null while the timeouts are not known.
     public TimeSpan? MinRemaining => _monitor.MinLeaseRemaining;
 
     // A lasting reason why this node gets no lease; null if there is none.
@@ -106,7 +107,8 @@ internal sealed class ElectionLease : IAsyncDisposable
         }
     }
 
-    // With two nodes, nobody could lead once one of them is gone.
+    // Whether the cluster has two_node, or two nodes with votes. It gets no elected leader then, because nobody could
+    // lead once one of the two is gone.
     private bool HasTwoNodes => _monitor.Votes is { IsTwoNode: true } or { VotingNodes: 2 };
 
     public async ValueTask DisposeAsync()
@@ -120,12 +122,15 @@ internal sealed class ElectionLease : IAsyncDisposable
     public static QuorumException Refuse(string why) =>
         new(CorosyncError.NotSupported, 0, Ipc.IpcStage.Request, $"{why}.");
 
-    // If the monitor has gone on to a newer ring, what it knows says nothing about this one.
+    // The time by which every lease outside of this ring had started; null if no node is outside. If the monitor has
+    // gone on to a newer ring, what it knows says nothing about this one. The answer is then the current time, which is
+    // safe.
     private Moment? OutsideStartedBy(RingId ring) =>
         Facts?.Outside is { } outside && outside.RingSequence == ring.Sequence
             ? outside.StartedBy
             : _monitor.Time.Now();
 
-    // The uids are a text of their own, because options compare lists by reference, and each election has its own list.
+    // Decides which elections share a monitor. The trusted uids are kept apart as text, because options compare lists
+    // by reference, and each election has its own list.
     private readonly record struct Key(QuorumConnectionOptions Connection, string TrustedUids, TimeProvider? Time);
 }

@@ -6,9 +6,9 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// This process as a member of an election's group: gives the rule the group's events, and says what the rule tells it
-// to. It lives until it is disposed or its connection ends. Its loops run on the renewal thread (docs/design.md,
-// "Threads").
+// This process as a member of an election's group: gives ElectionRule the group's events, and sends the messages that
+// the rule returns. It lives until it is disposed or its connection ends. Its loops run on the renewal thread
+// (docs/design.md, "Threads").
 internal sealed class ElectionMember : IAsyncDisposable
 {
     // How often the rule looks at the time. It also does so after each event.
@@ -16,10 +16,12 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(1);
 
-    // After a term that lapsed, a process that goes on to be a candidate says so at once.
+    // How long this process stays in the group when it has no term and is no candidate. After a term that has lapsed, a
+    // process that wants to lead again calls LeadAsync at once.
     private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(1);
 
-    // A process whose leases come late again and again leaves the lead to another one.
+    // If a late lease has stopped the work and the term still runs, this process stays in the group only if the term
+    // has lasted longer than this. So a process whose leases come late again and again leaves the lead to another one.
     private static readonly TimeSpan ShortestSteadyTerm = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
@@ -39,7 +41,7 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     private volatile Action<IOException>? _reportMemory;
 
-    // Set by the first event after a step of the rule.
+    // Wakes the send loop. It is set by the first event after a step of the rule, or by PoolCheck.
     private Signal _heard = new();
     private Candidacy? _candidacy;
     private TaskCompletionSource<ElectionTerm>? _wanted;
@@ -71,7 +73,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         memory.Keep(_clock);
         _running = Task.Run(RunAsync, CancellationToken.None);
 
-        // After a term that has lapsed, nobody may be left to ask why the connection has ended.
+        // Observes the exception of the loops. After a term that has lapsed, nobody may be left to ask why the
+        // connection has ended.
         _ = _running.ContinueWith(
             static ended => ended.Exception,
             CancellationToken.None,
@@ -93,7 +96,8 @@ internal sealed class ElectionMember : IAsyncDisposable
 
     public SafeHandle? GroupSocket => LeaderSources.GroupSocketOf(_group);
 
-    // pacemaker: what to tell when Pacemaker appears; null if nothing is to be done then.
+    // Connects, and joins the group of the candidates. pacemaker: watches for Pacemaker, whose appearance ends the
+    // election; null if the election goes on beside Pacemaker.
     public static async Task<ElectionMember> JoinAsync(
         string name,
         LeaderElectionOptions options,
@@ -106,9 +110,9 @@ internal sealed class ElectionMember : IAsyncDisposable
     {
         CpgConnection group = await connector.ConnectGroupsAsync(cancellationToken).ConfigureAwait(false);
 
-        // Not before corosync has admitted this process, because the lease's monitor makes attempts of its own. And not
-        // after the join, which waits while corosync forms a ring: the monitor learns then what it need not wait for
-        // later.
+        // The lease's monitor starts between connecting and joining. It must not start before corosync has admitted
+        // this process, because it makes connection attempts of its own. Nor should it start after the join, which
+        // waits while corosync forms a ring: during that time the monitor learns what it need not wait for later.
         ElectionLease lease = new(options.Connection, time, connector.Configuration);
         try
         {
@@ -137,7 +141,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         _reportMemory = handler;
     }
 
-    // Null when this process has left the group. Fails with the reason when the connection ends.
+    // Makes this process a candidate, and waits for its term. Returns null if this process leaves the group first.
+    // Throws the reason if the connection ends.
     public async Task<ElectionTerm?> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         TaskCompletionSource<ElectionTerm> wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -162,7 +167,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         return wanted.Task.IsCompleted ? await wanted.Task.ConfigureAwait(false) : null;
     }
 
-    // Returns when another process can lead if this one hears nothing any more. Ends a term whose time is over.
+    // Renews the term, and returns its end: the time at which another process can lead if this one hears nothing more.
+    // Ends a term whose time is over.
     public Moment RenewOrExpire(ElectionTerm term)
     {
         lock (_lock)
@@ -182,7 +188,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Why the present term has less time left than a healthy one; null if it has not. After a pause, a renewal can
+    // Why the current term is near its end. If it has less time left than a healthy term, this is why it was not
+    // renewed. Otherwise it is a recent pause of this process, or null if there was none: after a pause, a renewal can
     // come just after the work was told to stop, and the pause is still the reason.
     public string? WhyEnding()
     {
@@ -261,7 +268,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Others may lead after ElectionRule.MaxRemaining: they are told of the end of this connection.
+    // Ends the term because this connection is ending. corosync reports that to the others, who may lead
+    // ElectionRule.MaxRemaining later.
     private void LoseTerm()
     {
         lock (_lock)
@@ -367,8 +375,10 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // The lease is read before the time. Otherwise a process that is suspended between the two would take a lease of
-    // after its stall for the renewal of one that had ended meanwhile, and so go on to lead after another leader.
+    // Renews or ends the rule's term, and returns the lease and the time that it has used. The lease must be read
+    // before the time. Otherwise a process that is suspended between the two would get a lease from after its stall
+    // with a time from before it. It would renew a term that had ended meanwhile, and so go on to lead after another
+    // leader.
     private (QuorumLease? Lease, Moment Now) Renew()
     {
         QuorumLease? lease = _lease.Current;
@@ -388,8 +398,9 @@ internal sealed class ElectionMember : IAsyncDisposable
         return (lease, now);
     }
 
-    // The others are told at once when this connection ends, and wait for ElectionRule.MaxRemaining from then. A
-    // loop that is held up would tell this process later. So the connection is checked after the time was read.
+    // The end of the term; null if the connection has ended. corosync reports that to the others at once, and they wait
+    // only for ElectionRule.MaxRemaining from then. This process's loops may be held up, and notice it later. So the
+    // connection is checked here, after the time was read.
     private Moment? EndIfConnected(Moment now) => IsConnected ? _rule.End(now) : null;
 
     private NodeList ReadRing()
@@ -400,9 +411,9 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // A grace that cannot fit is refused as soon as the cluster's timeouts are known, or are known to give no lease.
-    // Whoever leads would throw otherwise, on one node after the other. Any earlier, the message would name a grace
-    // that is refused next.
+    // Fails the wait for a term if the work's grace cannot fit into a term. It does so as soon as the cluster's
+    // timeouts are known, or are known to give no lease. If it waited for the term, each leader would throw, on one
+    // node after the other. If it failed any earlier, the message would name a grace that is refused next.
     private void RefuseGrace()
     {
         if (_wanted is { } wanted && _candidacy is { Grace: { } grace }
@@ -416,8 +427,9 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // Begins or ends the term that the rule has begun or ended. A term also ends when others know a higher token, and
-    // when Pacemaker appears: this process then leads until its work has ended.
+    // Creates or ends the ElectionTerm when the rule has begun or ended a term. The ElectionTerm is also lost when a
+    // higher fencing token becomes known, and when Pacemaker appears. In those two cases the rule keeps the lead until
+    // the work has ended.
     private void BeginOrEndTerm()
     {
         if (!_rule.IsLeading)
@@ -434,7 +446,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
         else if (_wanted is not null && _rule.HasLowToken)
         {
-            // Elected again while the last work still ran, which was then told of a higher token.
+            // This process was elected again while the work of its last term still ran, and that work then learnt of a
+            // higher fencing token. So the new term's fencing token is too low.
             _rule.GiveUp();
         }
         else if (_wanted is { } wanted && EndIfConnected(_time.Now()) is { } end)
@@ -447,7 +460,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // A message that has to wait longer is old when it arrives.
+    // Returns whether the message was sent. Gives up after SendTimeout, because a message that has to wait longer is
+    // old when it arrives.
     private async Task<bool> TrySendAsync(ElectionMessage message, CancellationToken cancellationToken)
     {
         using CancellationTokenSource late = new(SendTimeout, _time);
@@ -467,7 +481,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
         catch (InvalidOperationException e) when (e is not ObjectDisposedException)
         {
-            // This process is leaving the group. If its connection ended now, the others would wait as for a crash.
+            // This process is leaving the group. An exception would end its connection, and the others would then wait
+            // as they do after a crash.
             return false;
         }
     }

@@ -4,10 +4,10 @@ using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed;
 
-// Keeps what the processes of this machine know of an election's clock for those that start after them, so that tokens
-// grow even when a deployment replaces all processes. It is a file in /dev/shm, beside those of the connections to
-// corosync. It lives as long as the machine runs, as the clock's moments do. After a start of the machine other members
-// tell the clock.
+// Keeps what the processes of this machine know of an election's clock for those that start after them, so that fencing
+// tokens grow even when a deployment replaces all processes. It is a file in /dev/shm, beside those of the connections
+// to corosync. It lasts until the machine restarts, and so do the moments that the clock counts in. After a restart, a
+// process learns the clock from the messages of other members.
 //
 // Every user may write to that directory, and the numbers decide the next fencing token. So a file counts only if it
 // belongs to root or to this process's user and nobody else can write it. A process that cannot use the file goes on
@@ -83,7 +83,8 @@ internal sealed class ElectionMemory : IDisposable
             ? ElectionClock.Continue(saved.AtStart, saved.HighestToken, wallClock, now)
             : ElectionClock.Begin(wallClock, now);
 
-    // Other processes of this machine write here too. The one that knows more writes it again with the next message.
+    // Saves the clock if it is ahead of the file. Other processes of this machine write here too. If one overwrites
+    // higher numbers, the process that knows them writes them again with the next message.
     public void Keep(ElectionClock clock) => Save(new SavedClock(clock.AtStart, clock.HighestToken));
 
     public void Dispose() => _file?.Dispose();
@@ -118,9 +119,9 @@ internal sealed class ElectionMemory : IDisposable
     private static uint? OwnerOf(string path) =>
         FileCalls.Status(path, out FileStatus status) == 0 ? status.Owner : null;
 
-    // On .NET 11, releases up to 0.8.0 add a record for each write. This moves the highest numbers into the first
-    // record, which is all that those releases read, and then cuts off the others. It happens only once, because such a
-    // process that still runs makes the file long again with each message.
+    // Moves the highest numbers of all records into the first record, and then cuts off the others. On .NET 11,
+    // releases up to 0.8.0 add a record for each write, but read only the first. This is done only when the file is
+    // opened, because a process of such a release that still runs makes the file long again with each message.
     private void MergeRecords(SafeFileHandle file)
     {
         byte[] buffer = new byte[16 * 1024];
@@ -149,7 +150,8 @@ internal sealed class ElectionMemory : IDisposable
         }
     }
 
-    // A write that fails is tried again with the next message, so a remedy needs no restart.
+    // Merges known into the file's first record. A write that fails is tried again with the next message, so a remedy
+    // needs no restart.
     private void Save(SavedClock known, bool cutsOffOthers = false)
     {
         if (_file is null || !_canWrite)

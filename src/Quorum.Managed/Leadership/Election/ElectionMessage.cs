@@ -40,7 +40,7 @@ internal readonly record struct ElectionMessage(
     private const int SizeWithDuration = 48;
     private const byte Version = 1;
 
-    // Whatever else is sent to the group does not begin with this.
+    // The first bytes of each message. They tell it apart from whatever else is sent to the group.
     private static ReadOnlySpan<byte> Mark => "QMel"u8;
 
     // Returns null if the bytes are not a message of an election.

@@ -4,11 +4,11 @@ namespace Quorum.Managed;
 
 // Reads the events of an election's group, and says when none was left to read. Its loop runs on the renewal thread
 // (docs/design.md, "Threads").
-// read: gets each event. caughtUp: gets a time before which no event has come that is still unread.
+// read: gets each event. caughtUp: gets a time such that all events which came before it have been read.
 internal sealed class ElectionReader(
     CpgConnection group, TimeProvider time, Action<CpgNotification> read, Action<Moment> caughtUp)
 {
-    // Ends only by an exception. interval: how often it looks while no event comes.
+    // Reads events until it throws. interval: how often it checks, and calls caughtUp, while no event comes.
     public async Task RunAsync(TimeSpan interval, CancellationToken cancellationToken)
     {
         Task arrival = Task.CompletedTask;
@@ -17,7 +17,8 @@ internal sealed class ElectionReader(
             cancellationToken.ThrowIfCancellationRequested();
             await RenewalThread.Enter(MonitorClock.IsReal(time));
 
-            // The time is read first: a candidate can join while this process is suspended after the look.
+            // The time is read before the check for events. If this process is suspended after the check, a candidate
+            // can join meanwhile, and a later time would hide that its event is unread.
             Moment lookedAt = time.Now();
             if (!TryReadEvent())
             {
@@ -29,7 +30,7 @@ internal sealed class ElectionReader(
         }
     }
 
-    // It never fails: the next use of the connection reports the error again.
+    // Waits for an event, and never throws: the next use of the connection reports the error again.
     private async Task WaitForEventAsync(CancellationToken cancellationToken) =>
         await group.WaitForEventAsync(cancellationToken).AsTask()
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -36,29 +36,32 @@ internal readonly record struct CandidateId(NodeId Node, uint Process)
 // suspended.
 internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations)
 {
-    // A leader leaves this share of a long lease unused, because clocks run at different rates.
+    // The share of a long lease that a leader leaves unused, because clocks run at different rates.
     private const double Drift = 0.02;
 
     public static readonly TimeSpan MaxRemaining = TimeSpan.FromSeconds(2);
 
-    // Whoever reads End reads the clock after it, and so finds a little less than MaxRemaining.
+    // The most time that a caller finds left of a term. It reads the clock after End, and so finds a little less than
+    // MaxRemaining.
     public static readonly TimeSpan MaxSeenRemaining = MaxRemaining - TimeSpan.FromMilliseconds(1);
 
-    // Clocks run at different rates.
+    // Added to a wait for another process, and taken off a long lease, because clocks run at different rates.
     public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
     public static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
-    // A claim and the messages that confirm it take some rounds of the token. They may do so while this process still
-    // waits for others that have ended.
+    // How long before _goneBefore a candidate may claim the lead. A claim and the messages that confirm it take some
+    // rounds of the totem token. Those may pass while this process still waits for leaders that have ended.
     private static readonly TimeSpan ToBeElected = TimeSpan.FromMilliseconds(500);
 
-    // The claim, or a later message of the same ring, and two more.
+    // How many of its own messages must come back before this process begins a term: the claim, or a later message of
+    // the same ring, and two more.
     private const int EnoughReturned = 3;
 
-    // The last leader goes first when it can lead again, so that the lead does not move when another node dies.
+    // How long other candidates hold back their claims. The last leader then goes first when it can lead again, so that
+    // the lead does not move when another node dies.
     private static readonly TimeSpan LastLeaderHeadStart = TimeSpan.FromMilliseconds(500);
 
     // Members that may still lead, and until when.
@@ -67,7 +70,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // For each node, until when a process that is gone may still have been leading.
     private readonly Dictionary<NodeId, Moment> _gone = [];
 
-    // The same time for processes that ended before this process could hear of it.
+    // Until when a process may still have been leading if it ended before this process could hear of it.
     private Moment _goneBefore;
 
     // This process's messages that have not come back yet, in order: when each was sent, and in which ring.
@@ -78,7 +81,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private RingId? _ring;
     private NodeList _nodes;
 
-    // A leader has had a lease of the present ring. So no leader is left outside of it, however long its lease was.
+    // Whether a leader has had a lease of the current ring. No two processes lead at the same time, so every term
+    // outside of the ring was over by then, however long its lease was. Candidates then need not wait for those leases.
     private bool _isRingLed;
     private ulong _number;
     private bool _mustSend;
@@ -89,7 +93,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private ulong _claim;
     private bool _isContested;
 
-    // Own messages of the present ring, the claim and later ones, that came back.
+    // How many of this process's messages have come back in the current ring, counting from its claim.
     private int _returned;
     private Moment _heldFrom;
     private Moment _heldUntil;
@@ -126,11 +130,13 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // How long another process may lead after its last message.
     private TimeSpan HoldOfOthers => (durations.Longest > Hold ? durations.Longest : Hold) + Margin;
 
-    // What a term has left just before it is renewed, at the least. ofLease: the same of its lease, if that is known.
+    // The least time that a healthy term has left, just before it is renewed. ofLease: the least time that its lease of
+    // quorum has left; null if that is not known.
     public static TimeSpan MinRemaining(TimeSpan? ofLease) =>
         ofLease is { } least && least < MaxSeenRemaining ? least : MaxSeenRemaining;
 
-    // When another process can lead if this one hears nothing any more. Only while this process leads.
+    // The end of the term: when another process can lead if this one hears nothing more. Valid only while this process
+    // leads.
     public Moment End(Moment now)
     {
         Moment end = _heldUntil < _leasedUntil ? _heldUntil : _leasedUntil;
@@ -166,8 +172,9 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         durations.GroupChanged(change, self);
         _self = CandidateId.Of(self);
         bool isFirst = change.Joined.Any(member => CandidateId.Of(member) == _self);
-        // A process that has just joined cannot lead. Others come from another side of the cluster, or were here
-        // before.
+        // Records the members that may be leading without this process having heard them: those that come from another
+        // side of a partition, and those that were in the group before this process (isFirst). A process that has just
+        // joined the group cannot be the leader yet.
         foreach (CpgMember member in isFirst
             ? change.Members
             : change.Joined.Where(static member => member.Reason != CpgReason.Join))
@@ -260,7 +267,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
     }
 
-    // Lets the term go on as long as its lease does. A term whose time was over once never goes on.
+    // Renews the term up to the end of the lease, or ends it if its time is over. A term whose time was over once is
+    // never renewed.
     public void Renew(Moment now, QuorumLease? lease)
     {
         if (_phase != Phase.Leading)
@@ -278,9 +286,10 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
     }
 
-    // Lets the term go on while nothing renews it, up to the lease duration after the last renewal. It does so by one
-    // default length at a time, counted from allReadAt, when no event of the group was waiting to be read. A candidate
-    // that has joined since then waits that long in any case, even if it knows only the default.
+    // Extends the term while nothing renews it, up to the lease duration after the last renewal. It extends by at most
+    // the default lengths (Hold, and the monitor's lease), counted from allReadAt, when no event of the group was
+    // waiting to be read. A candidate that has joined since then waits that long in any case, even if it knows only the
+    // default.
     public void Extend(Moment now, Moment allReadAt, LeaseFacts lease)
     {
         Renew(now, null);
@@ -292,7 +301,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         }
     }
 
-    // A term never has more than one lease ahead of it. This changes something only after a reload has shortened that.
+    // Limits the term to one lease length from now. This has an effect only after a reload has shortened the lease.
     public void Limit(Moment now, TimeSpan leaseLength) =>
         _leasedUntil = Moment.Earlier(_leasedUntil, now + leaseLength);
 
@@ -321,14 +330,16 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
             : (AreGoneLeadersOver(now, lease!.Value) ? ElectionReasons.Electing : ElectionReasons.EndedLeader, true);
     }
 
-    // Others may lead from now on. So no work of a term may run, unless the time of the term is over.
+    // Gives up the claim or the term. Others may lead from now on, so call it only if no work of the term runs, or if
+    // the time of the term is over.
     public void GiveUp()
     {
         _phase = Phase.Idle;
         _mustSend = true;
     }
 
-    // Nodes outside of the quorate ring have no lease.
+    // Whether all these times have passed. Those of nodes outside of the lease's ring do not count, because nodes
+    // outside of the quorate ring have no lease.
     private static bool AreOver<T>(
         Dictionary<T, Moment> ends, Func<T, NodeId> nodeOf, Moment now, QuorumLease lease)
         where T : notnull =>
@@ -337,16 +348,20 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private bool AreGoneLeadersOver(Moment now, QuorumLease lease) =>
         now >= _goneBefore && AreOver(_gone, static node => node, now, lease);
 
-    // Whether the lease is of the ring whose messages and members were read last. It says nothing about others.
+    // Whether the lease still runs, and is of the ring whose messages and members were read last. A lease says nothing
+    // about other rings.
     private bool IsOfRing(QuorumLease? lease, Moment now) => lease is { } one && one.Ring == _ring && now < one.End;
 
-    // A lease of quorum begins when the default leases outside of its ring are over. Longer ones must be over too,
-    // and before the claim: its confirmation then shows that no later ring has renewed them.
+    // Whether a new term may rest on this lease: it is of the current ring, and no leader can be left outside of that
+    // ring. A lease of quorum begins when the default leases outside of its ring are over. Longer leases must be over
+    // too, and before the claim: the claim's confirmation then shows that no later ring has renewed them.
     private bool MayBeginWith(QuorumLease? lease, Moment now) =>
         IsOfRing(lease, now)
         && (_isRingLed || lease!.Value.OutsideStartedBy is not { } started || now >= started + durations.Longest);
 
-    // Members that were here before can begin earlier than one that has just come.
+    // Whether the lease allows a new term, and no other member of the group may still lead. The lead also counts as
+    // free only from shortly before _goneBefore, because members that were here before can begin a term earlier than
+    // one that has just come.
     private bool IsLeadFree(Moment now, QuorumLease? lease) =>
         now + ToBeElected >= _goneBefore
         && MayBeginWith(lease, now)
@@ -375,9 +390,10 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
             return;
         }
 
-        // A process that is lost with its node may be alive. But MayBeginWith waits for it while the node is away, and
-        // corosync reports it as a member again before it reports the node's return. Nothing of that kind is known
-        // about a reason that only a newer corosync has.
+        // Shortens the wait for a process that has ended, or was lost with its node. A lost process may be alive. But
+        // MayBeginWith waits for it while the node is away, and corosync reports it as a member again before it reports
+        // the node's return. Nothing of that kind is known about a reason that only a newer corosync has, so the full
+        // wait stays for such a reason.
         if (member.Reason is CpgReason.ProcessDown or CpgReason.NodeDown)
         {
             until = Moment.Earlier(until, now + MaxRemaining + Margin);
@@ -388,7 +404,9 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
 
     private void RecordReturned(ElectionMessage message, Moment now)
     {
-        // A change of the ring can lose messages. Nodes that have just joined may not get what was sent before.
+        // Finds when and in which ring this message was sent. Earlier entries are skipped, because a change of the ring
+        // can lose messages. A message from an earlier ring does not count, because nodes that have just joined may not
+        // get what was sent before.
         (ulong Number, Moment At, RingId? Ring) sent = default;
         while (sent.Number < message.Number && _sent.TryDequeue(out sent))
         {

@@ -50,7 +50,7 @@ internal sealed class ElectionSource(
                     .ConfigureAwait(false);
                 candidacy.Reports.Fails(null);
 
-                // If the file is usable now, its next problem is news.
+                // If the file of fencing tokens is usable now, its next problem is reported again.
                 Volatile.Write(ref _isMemoryReported, _isMemoryReported && _member.MemoryProblem is not null);
                 _member.ReportMemoryTo(ReportMemory);
             }
@@ -62,7 +62,8 @@ internal sealed class ElectionSource(
         }
     }
 
-    // Reported only once, because the election works without the file.
+    // Reports a problem with the file of fencing tokens. It does so only once, because the election works without the
+    // file.
     private void ReportMemory(IOException problem)
     {
         if (!Interlocked.Exchange(ref _isMemoryReported, true))

@@ -30,7 +30,7 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
 
     public SafeHandle? GroupSocket => member.GroupSocket;
 
-    // The last answer of RenewOrExpire while the term ran, or an earlier end that the term has got since.
+    // The end that RenewOrExpire last returned while the term ran, or an earlier one if the term was shortened since.
     public Moment LastEnd { get; set; } = end;
 
     public Moment? RenewOrExpire() => member.RenewOrExpire(this);
@@ -43,8 +43,9 @@ internal sealed class ElectionTerm(ElectionMember member, ulong token, DateTimeO
         }
     }
 
-    // A leader leaves the group, so that another process leads at once. If the term had run out, or a new lease came
-    // too late for the work, this process stays a member, and goes first when it can lead again.
+    // Ends the candidacy. A process that still leads leaves the group, so that another process leads at once. If the
+    // term had run out, or a new lease came too late for the work of a steady term (EndCandidacy), this process stays a
+    // member, and goes first when it can lead again.
     public ValueTask EndAsync(bool staysCandidate) =>
         member.EndCandidacy(this, staysCandidate) ? ValueTask.CompletedTask : member.LeaveAsync();
 }

@@ -9,7 +9,8 @@ namespace Quorum.Managed;
 // I/O and has no lock.
 internal sealed class LeaseDurations(TimeSpan own)
 {
-    // Null for a candidate that has said nothing yet. It may be of a version that knows only the default.
+    // The duration of each other candidate. It is null for one that has sent nothing yet, which may be of a version
+    // that knows only the default.
     private readonly Dictionary<CandidateId, TimeSpan?> _others = [];
     private readonly Queue<(NodeId Node, TimeSpan Duration)> _disagreements = [];
     private HashSet<CandidateId> _members = [];
@@ -46,8 +47,10 @@ internal sealed class LeaseDurations(TimeSpan own)
         Meet(_members.Except(before));
     }
 
-    // corosync reports a ring after the changes of the group. So a candidate has ended if its node is back without it.
-    // isFirst: of this connection, whose first list of members can have dead ones on nodes that have long gone.
+    // Forgets the candidates that have ended. corosync reports a ring after the changes of the group, so a candidate
+    // has ended if its node is back without it.
+    // isFirst: this is the connection's first ring. A connection's first list of members can have dead processes on
+    // nodes that have long gone.
     public void RingChanged(NodeList nodes, bool isFirst)
     {
         Meet(_members.Where(member => nodes.Contains(member.Node)));
@@ -60,7 +63,8 @@ internal sealed class LeaseDurations(TimeSpan own)
         }
     }
 
-    // A process can send to a group without being a member. It is no candidate then.
+    // Records the duration of a known candidate. Other senders are ignored: a process can send to a group without being
+    // a member, and is no candidate then.
     public void Hear(CpgMember sender, TimeSpan duration)
     {
         if (_others.TryGetValue(CandidateId.Of(sender), out TimeSpan? known) && known != duration)
@@ -73,7 +77,8 @@ internal sealed class LeaseDurations(TimeSpan own)
         }
     }
 
-    // Returns each warning once; null if there is no new one. A cluster that grows can need a higher value again.
+    // Returns each warning about the lease duration once; null if there is no new one. The warning that it is too short
+    // comes again if the advised duration rises, as it can when the cluster grows.
     public string? TakeWarning(string election, NeededDuration? needed)
     {
         if (own > TimeSpan.Zero && needed is { } need && own < need.Least && need.Advised > _advised)
@@ -100,8 +105,9 @@ internal sealed class LeaseDurations(TimeSpan own)
 // device takes to vote is not known, and comes on top.
 internal readonly record struct NeededDuration(TokenTiming Timing, bool HasDevice)
 {
-    // The last renewal can be one interval old at the fault. The next ring takes both timeouts, and can take consensus
-    // once more if the node returns meanwhile. The work is told to stop a second before the end.
+    // The shortest duration that is enough. The last renewal can be one interval old at the fault. The next ring takes
+    // the totem token's timeout and consensus, and can take consensus once more if the node returns meanwhile. The work
+    // is told to stop a second before the end.
     public TimeSpan Least => TimeSpan.FromSeconds(Math.Min(
         Math.Floor(((Timing.Retransmit * 1.5) + Timing.Token + (Timing.Consensus * 2)).TotalSeconds) + 1,
         LeaderElectionOptions.MaxLeaseDuration.TotalSeconds));

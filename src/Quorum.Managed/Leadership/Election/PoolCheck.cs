@@ -9,7 +9,8 @@ namespace Quorum.Managed;
 // Thread-safe. served: called when the pool has run.
 internal sealed class PoolCheck(TimeProvider time, Action served) : IThreadPoolWorkItem
 {
-    // The rule's next step comes within this time. An older sign of life is left over from another election.
+    // For how long claims may pass after the pool has run. The rule's next step comes within this time, so an older run
+    // is left over from an earlier attempt to be elected.
     private static readonly TimeSpan Validity = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();

@@ -18,7 +18,8 @@ internal readonly record struct SavedClock(long AtStart, long HighestToken)
             ? new SavedClock(atStart, token)
             : null;
 
-    // Each writer can know more in one respect.
+    // Takes the higher of each number separately, because one writer can know the later clock, and another one the
+    // higher token.
     public SavedClock Merge(SavedClock? other) => other is { } known
         ? new(Math.Max(AtStart, known.AtStart), Math.Max(HighestToken, known.HighestToken))
         : this;

@@ -75,5 +75,6 @@ internal sealed record TokenFileProblem(string Cause, string Remedy)
         Errno.OfFile(cause) is { } error ? Text(error) : cause.Message.TrimEnd('.');
 }
 
-// Has a type of its own, so that a log can tell it from an exception of the user's code. It is never thrown.
+// Reports a TokenFileProblem. It has a type of its own, so that a log can tell it from an exception of the user's code.
+// It is never thrown.
 internal sealed class TokenNotSavedException(string message) : IOException(message);
