@@ -1,7 +1,8 @@
 namespace Quorum.Managed;
 
-// LeaderSource.Automatic: Pacemaker where it runs, and an election elsewhere. Once this process has seen Pacemaker it
-// never elects again, because a restart of Pacemaker would otherwise make two leaders of one.
+// LeaderSource.Automatic: Pacemaker chooses the leader if it runs, and otherwise the processes elect one. Once this
+// process has seen Pacemaker it never elects again, because a restart of Pacemaker could otherwise cause a second
+// leader.
 internal sealed class AutomaticSource(
     string name, ILeaderSource pacemaker, ILeaderSource election, IPacemakerPresence presence, TimeProvider time)
     : ILeaderSource

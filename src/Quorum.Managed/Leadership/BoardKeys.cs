@@ -35,7 +35,7 @@ internal sealed class BoardKeys(CmapConnection map, string key) : IAsyncDisposab
         }
     }
 
-    // Null unless Pacemaker has chosen this node.
+    // Reads Pacemaker's key; null unless Pacemaker has chosen this node.
     public async Task<LeaderKey?> ReadKeyAsync(CancellationToken cancellationToken) =>
         await map.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value
             && value.TryGetText(out string? text)

@@ -100,10 +100,12 @@ internal sealed class ElectionStatus : IElectionReports
         }
     }
 
-    // The first reason counts, because a late renewal removes it. term: null if the stop is planned.
+    // Records and logs why the work of a term is told to stop. Only the first call for a term counts, because a late
+    // renewal removes the reason. term: null if the stop is planned.
     public void WorkStops(SharedTerm? term)
     {
-        // Each call of the term comes here, and finding the reason takes longer than cancelling a call.
+        // Return early if possible: each call that shares the term comes here, and finding the reason takes longer than
+        // cancelling a call.
         if (term is null || term == _ended)
         {
             return;
@@ -138,7 +140,8 @@ internal sealed class ElectionStatus : IElectionReports
 
     private void Post(IdleReason why) => _log.Post(() => Idled?.Invoke(why));
 
-    // A failure, or another process that leads, is reason enough for an ordinary wait.
+    // Logs the current wait if it is new. An ordinary wait is dropped if there is a failure or another process leads,
+    // because either explains it.
     private void LogWait()
     {
         _wait = _isWaitOrdinary && (Failure is not null || HasSuccessor(_entered)) ? null : _wait;
@@ -152,7 +155,8 @@ internal sealed class ElectionStatus : IElectionReports
         _loggedWait = wait;
     }
 
-    // It is not an error that another process leads. But the term that has ended can still be named for a while.
+    // Whether the board names a leader other than this term. It is not an error that another process leads. The start
+    // times are compared because the board can still name the term that has ended for a while.
     private bool HasSuccessor(SharedTerm? ended) => _leader is { } leader
         && (!leader.IsThisNode || leader.Since.ToUnixTimeMilliseconds() != ended?.Term.Since.ToUnixTimeMilliseconds());
 }
@@ -160,6 +164,6 @@ internal sealed class ElectionStatus : IElectionReports
 // HasLed: the text says why a term has ended. Otherwise it says why none begins.
 internal sealed record IdleReason(string Text, bool HasLed);
 
-// The reasons as the election's Error. It is never thrown.
+// Carries the reason why a term has ended, or why none begins, as LeaderElection.Error. It is never thrown.
 internal sealed class NotLeadingException(string message)
     : QuorumException(CorosyncError.TryAgain, 0, IpcStage.Event, message);

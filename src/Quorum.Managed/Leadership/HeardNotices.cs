@@ -3,14 +3,16 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // The notices that one connection to a board has brought and that still count, and the leader that follows from them.
-// corosync reports nothing about a process that hangs, so its notice has to end by its age, or by the word of another
-// process on its node. Thread-safe.
+// corosync reports nothing about a process that hangs. So its notice has to end by its age, or when another process on
+// its node reports that Pacemaker has taken the key away. Thread-safe.
 //
-// A long lifetime is for the forming of a ring, when no message is delivered. A leader that hangs loses its term much
-// earlier. To tell the two apart, this process sends probes: if they come back, the leader could speak too.
+// A notice can have a long lifetime so that it outlasts the forming of a ring, when no message is delivered. A leader
+// that hangs loses its term much earlier. To tell the two cases apart, this process sends probes: if they come back,
+// the leader's notices could have come through too.
 internal sealed class HeardNotices : IDisposable
 {
-    // After a new ring, a probe can overtake the leader's notice.
+    // How many probes must come back before a silent leader's notice is dropped. One is not enough: after a new ring, a
+    // probe can overtake the leader's notice.
     private const int EnoughProbes = 3;
 
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(6);
@@ -44,7 +46,7 @@ internal sealed class HeardNotices : IDisposable
 
     public void Forget(IReadOnlyList<CpgMember> left) => Update(() => _heard.RemoveAll(one => left.Any(one.IsFrom)));
 
-    // A change of the ring can lose a probe or a notice.
+    // Starts the count of probes again, because a change of the ring can lose a probe or a notice.
     public void RingChanged() => Update(() => _heard.ForEach(one =>
     {
         one.ReturnedProbes = 0;

@@ -6,8 +6,8 @@ namespace Quorum.Managed;
 internal interface ILeaderSource
 {
     // Waits until this process leads. Until then this process is a candidate. If the call throws, this process is no
-    // candidate any more, and nothing is left of the attempt. There is one call at a time, and none before the last term
-    // has ended.
+    // candidate any more, and nothing is left of the attempt. There is one call at a time, and none before the last
+    // term has ended.
     Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken);
 }
 
@@ -28,7 +28,7 @@ internal interface IElectionReports
     // A sentence for the log about a setting that works, but should be corrected.
     void Warns(string advice);
 
-    // This node is a cluster of its own. It may be repeated, and is logged once.
+    // Warns that this node is a cluster of its own. The call may be repeated, and is logged once.
     void WarnsOfOneNode();
 }
 
@@ -38,8 +38,9 @@ internal interface ILeaderTerm
     // Pacemaker or Election.
     LeaderSource Source { get; }
 
-    // Higher than in all terms before, and below 2^63. Both sources count in milliseconds since 1970 or, if that is more,
-    // the highest token known plus one, so that a cluster can go from one to the other.
+    // The fencing token. It is below 2^63, and higher than in the terms before, except that Pacemaker can give the same
+    // token again, and except for the rare cases in docs/design.md, "Leaders". Both sources count in milliseconds since
+    // 1970 or, if that is more, the highest token known plus one, so that a cluster can go from one to the other.
     ulong Token { get; }
 
     DateTimeOffset Since { get; }
@@ -47,27 +48,28 @@ internal interface ILeaderTerm
     // Whether the term ends by itself unless it is renewed. Otherwise others wait for EndAsync, however long it takes.
     bool Expires => MinRemaining is not null;
 
-    // What the term has left just before it is renewed, at the least. Null if it does not expire.
+    // The least time that a healthy term has left, just before it is renewed. Null if the term does not expire.
     TimeSpan? MinRemaining { get; }
 
-    // Cancelled when the term is over or must end. The work is told earlier, the grace before the end.
+    // Cancelled when the term is over or must end. If a term runs out, its work is told to stop earlier: one grace
+    // before the end.
     CancellationToken Lost { get; }
 
-    // Whether a user can have learnt of the loss. That can be a moment before Lost is cancelled.
+    // Whether the term is lost, so that a user can have learnt of it. That can be a moment before Lost is cancelled.
     bool IsLost => Lost.IsCancellationRequested;
 
     // Whether a fake, or a simulator in this process, has given the term.
     bool IsSimulated { get; }
 
-    // What stops the work of this term. Null for a fake, which gets threads of its own.
+    // The threads that stop the work of this term. Null for a fake, which gets threads of its own.
     LossThreads? Threads => null;
 
     // Why the term is lost or its end is near, and what helps: a clause in lower case, without a full stop at its end.
     // Ask when the work is told to stop, because a late renewal removes the reason. Null if the source knows none.
     string? EndReason => null;
 
-    // Counts every renewal that has arrived, and returns when others may lead if this process hears nothing more. Ends
-    // a term whose time is over. Null if the term does not expire.
+    // Applies every renewal that has arrived, and returns the time at which others may lead if this process hears
+    // nothing more. Ends a term whose time is over. Null if the term does not expire.
     Moment? RenewOrExpire();
 
     // Called once, when no work of this term runs any more. Others may lead from then on. Does not throw, and leaves
@@ -75,7 +77,8 @@ internal interface ILeaderTerm
     // lead again.
     ValueTask EndAsync(bool staysCandidate);
 
-    // While this descriptor is open anywhere, others see this process in the group of the leader, also after its death. A
-    // process that works for this one holds a copy, and lets go when it has ended. Null if there is none.
+    // The socket that keeps this process in the leader's group. While it is open in any process, others see this
+    // process in the group, even after its death. A process that works for this one holds a copy, and lets go when it
+    // has ended. Null if there is none.
     SafeHandle? GroupSocket => null;
 }

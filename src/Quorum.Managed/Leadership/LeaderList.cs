@@ -31,7 +31,7 @@ internal sealed class LeaderList(
         return await list.AskAsync(list.Elections, cancellationToken).ConfigureAwait(false);
     }
 
-    // Joins no group.
+    // Finds the elections by Pacemaker's keys and by the names of corosync's groups. Joins no group.
     public static async Task<LeaderList> FindAsync(
         CorosyncConnectionOptions connection, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -51,7 +51,7 @@ internal sealed class LeaderList(
             }
         }
 
-        // With the usual rings, each election would take 3 MB of /dev/shm.
+        // With the usual ring buffers, each election would take 3 MB of /dev/shm.
         CpgConnectionOptions options =
             ServiceOptions.Of<CpgConnectionOptions>(connection) with { HasShortMessages = true };
         CpgConnection cpg = await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
@@ -102,7 +102,7 @@ internal sealed class LeaderList(
         return leaders;
     }
 
-    // Disposes the connection.
+    // Joins the board of one election, and returns its leader; null if none answers. Disposes the connection.
     private async Task<LeaderInfo?> LeaderOfAsync(string name, CpgConnection board, CancellationToken cancellationToken)
     {
         await using (board.ConfigureAwait(false))

@@ -35,7 +35,8 @@ internal sealed class LeaderQuestion : IDisposable
     // Null until a leader has answered.
     public LeaderInfo? Leader { get; private set; }
 
-    // Each process on the node that Pacemaker has chosen names that node, but only the leader has the value.
+    // Whether the leader's published value may still come. Each process on the node that Pacemaker has chosen names
+    // that node, but only the leader has the value, and a process there has not answered yet.
     public bool MayLackValue => Leader is { Source: LeaderSource.Pacemaker, Value: null, NodeId: var node }
         && _silent?.Exists(one => one.NodeId == node) == true;
 

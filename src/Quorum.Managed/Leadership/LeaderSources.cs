@@ -3,7 +3,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// Who chooses the leader, by the options.
+// Creates the source that chooses the leader, according to the options.
 internal static class LeaderSources
 {
     public static ILeaderSource Create(
@@ -27,9 +27,9 @@ internal static class LeaderSources
         }
     }
 
-    // The socket by whose end corosync learns that this process has left the group: see ILeaderTerm.GroupSocket. Over
-    // sockets (qb_ipc_type: socket) there is none that could be given away. None is needed there: Pacemaker does not
-    // run, and an elected term ends by its time.
+    // The socket whose closing tells corosync that this process has left the group: see ILeaderTerm.GroupSocket. Null
+    // with the socket transport (qb_ipc_type: socket), which has none that could be given away. None is needed there:
+    // Pacemaker does not run, and an elected term ends by its time.
     public static SafeHandle? GroupSocketOf(CpgConnection group)
     {
         try

@@ -11,7 +11,8 @@ internal sealed record Notice(LeaderSource Source, ulong Token, DateTimeOffset S
     // lapse, and versions before 0.6.0 repeat nothing.
     public TimeSpan? Lifetime { get; init; }
 
-    // revoked: without a notice, the token of the key that Pacemaker has taken away from the sender's node.
+    // Encodes a notice or, for null, a message that names no leader. revoked: for such a message, the fencing token of
+    // the key that Pacemaker has taken away from the sender's node.
     public static byte[] ToBytes(Notice? notice, ulong? revoked = null) => Encoding.UTF8.GetBytes(notice is null
         ? Line("revoked", revoked) + "\n"
         : Line("source", notice.Source)

@@ -6,11 +6,13 @@ internal sealed class RunningLeaderships
     private readonly Lock _lock = new();
     private readonly LinkedList<Leadership> _leading = new();
 
-    // Those that were found to have no time left. They are kept apart, so that no later search passes them again.
+    // The leaderships that were found to have no time left. They are kept apart, so that no later search visits them
+    // again.
     private readonly LinkedList<Leadership> _stopping = new();
 
-    // One whose work still runs, although ExpireAndFindLeading has found it without time. The token of work that has
-    // finished is cancelled too, but only after that work has been removed.
+    // A leadership whose work still runs, although ExpireAndFindLeading has found that it has no time left; null if
+    // there is none. The cancellation token of work that has finished is cancelled too, but only after that work has
+    // been removed.
     public Leadership? Stopping
     {
         get
@@ -49,7 +51,7 @@ internal sealed class RunningLeaderships
         }
     }
 
-    // The newest one that has time left. Ends a term whose time is over.
+    // Returns the newest leadership that has time left; null if there is none. Ends a term whose time is over.
     public Leadership? ExpireAndFindLeading()
     {
         while (Newest is { } entry)

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorum.Managed;
 
-// The terms of this process, one after the other. All runs of an election share the present one.
+// The terms of this process, one after the other. All calls that run work in an election share the current term.
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
 internal sealed class SharedTerms(string election, ILeaderSource source, IElectionReports reports)
 {
@@ -37,7 +37,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
         }
     }
 
-    // For the end of the election, when its runs are cancelled: completes when others may lead, or when work has
+    // Resigns when the election is disposed, which cancels its calls. Completes when others may lead, or when work has
     // outlived its grace. The process must end then, so nothing may wait for that work.
     public async Task CloseAsync()
     {
@@ -47,8 +47,8 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
         await (_last is { } last ? Task.WhenAny(resigned, last.WorkOverdue) : resigned).ConfigureAwait(false);
     }
 
-    // Completes when others may lead. The work of the term would wait for its own end, so for the work it completes at
-    // once.
+    // Stops the work of the current term, and completes when others may lead. If that work itself is the caller, it
+    // completes at once, because the work would wait for its own end.
     public Task ResignAsync(CancellationToken cancellationToken)
     {
         if (_last is not { } last)
@@ -60,8 +60,11 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
         return last.IsCalledByWork ? Task.CompletedTask : last.Ended.WaitAsync(cancellationToken);
     }
 
-    // A write of an earlier term can be refused late, because of the present term's own token. The present term ends only
-    // if its token is too low as well. Its own token sets no lower limit, because Pacemaker can give that one again.
+    // Handles a store's refusal of a term's fencing token: later terms need a token above highestSeen.
+    //
+    // A write of an earlier term can be refused late, because the store has seen the current term's token. So the
+    // current term ends only if it is the refused one, or if its token is below highestSeen too. A late refusal that
+    // names the current term's token does not raise the limit, because Pacemaker can give that token again.
     public void Refuse(SharedTerm refused, ulong highestSeen)
     {
         ulong limit = _last is { } own && own != refused && own.Term.Token == highestSeen ? 0 : highestSeen;
@@ -81,7 +84,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
     }
 }
 
-// A term with a count of those who use it: runs, each until its work has ended. When the last one leaves, others may
+// A term with a count of the calls that use it, each until its work has ended. When the last call leaves, others may
 // lead.
 [SuppressMessage("Design", "CA1001", Justification = "The token outlives the term. A source without a timer owns nothing.")]
 internal sealed class SharedTerm : IActingPeriod
@@ -129,7 +132,7 @@ internal sealed class SharedTerm : IActingPeriod
 
     public TimeSpan? MinRemaining => Term.MinRemaining;
 
-    // Another process may lead when the work has finished.
+    // Keeps no cancellation tokens of finished work, because another process may lead when the work has finished.
     public FinishedWork? Finished => null;
 
     public RunningCalls Calls { get; }
@@ -142,7 +145,8 @@ internal sealed class SharedTerm : IActingPeriod
 
     public bool IsCalledByWork => Working.Value == this;
 
-    // The work was stopped only because the end was near, and is to start again. Set before the last user leaves.
+    // Whether the work was stopped only because the term's end was near, and is to start again. Set it before the last
+    // call leaves.
     public bool StaysCandidate { get; set; }
 
     public bool TryEnter()
@@ -154,7 +158,7 @@ internal sealed class SharedTerm : IActingPeriod
                 return false;
             }
 
-            // The term goes on, so an earlier pause of its work no longer says why it ends.
+            // The term goes on, so an earlier stop of its work no longer says why it ends.
             StaysCandidate = false;
             _users++;
             return true;
@@ -183,7 +187,8 @@ internal sealed class SharedTerm : IActingPeriod
         _ = EndAsync();
     }
 
-    // Tells the work to stop, and lets no run enter. If the source has not lost the term, nobody else leads yet.
+    // Tells the work to stop, and lets no further call enter. If the source has not lost the term, nobody else leads
+    // yet.
     public void StopWork() => _lost.Cancel();
 
     // Stops the work while others may already act: the time of the term is over, or a store has seen the token of
@@ -195,7 +200,8 @@ internal sealed class SharedTerm : IActingPeriod
         StopWork();
     }
 
-    // Ends only the election's wait for the work. The term lasts until that work has left it.
+    // Reports that work has outlived its grace. This ends only the election's wait for that work: the term lasts until
+    // the work has left it.
     public void ReportOverdueWork() => _workOverdue.TrySetResult();
 
     private async Task EndAsync()

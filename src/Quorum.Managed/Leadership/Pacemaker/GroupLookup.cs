@@ -8,7 +8,8 @@ internal sealed class GroupLookup : IDisposable
 {
     private readonly ReusedConnection<CpgConnection> _connection;
 
-    // connector: null if the caller has already passed the connector's gate.
+    // connector: null if the caller asks from within ElectionConnector.ConnectAsync. That method admits one attempt at
+    // a time, so a nested call would wait forever.
     public GroupLookup(CorosyncConnectionOptions options, ElectionConnector? connector = null)
     {
         _connection = new(stop => new(connector?.ConnectAsync(ConnectAsync, stop) ?? ConnectAsync(stop)));

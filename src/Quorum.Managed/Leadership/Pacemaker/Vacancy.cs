@@ -8,7 +8,7 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupL
     private bool _hasPacemakerRun;
     private bool _wasVacant;
 
-    // Null if a process leads, or may be about to.
+    // Why no process leads; null if one does, or may be about to.
     private string? _reason;
 
     private string NoPacemaker => options.Source == LeaderSource.Pacemaker
@@ -33,14 +33,15 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupL
         bool isVacant = runs && await groups
             .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false) is [];
 
-        // Nobody leads for a moment in each handover, so one look is not enough.
+        // Nobody leads for a moment in each handover, so the group must be empty in two checks in a row.
         _reason = !runs ? NoPacemaker : isVacant && _wasVacant ? NoProcess : null;
         _wasVacant = isVacant;
         _hasPacemakerRun |= runs;
         Report();
     }
 
-    // Reports the last look. A Pacemaker that is missing from the start is an error. One that stops is only a wait.
+    // Reports the result of the last check. If Pacemaker has been missing from the start, that is a failure. If it has
+    // run and then stopped, that is only a wait.
     public void Report()
     {
         reports.Waits(_hasPacemakerRun ? _reason ?? NotChosen : null, isOrdinary: _reason is null);
