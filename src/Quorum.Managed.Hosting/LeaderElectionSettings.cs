@@ -29,8 +29,8 @@ public sealed class LeaderElectionSettings
     /// <summary>
     /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting a value also
     /// makes the processes elect the leader, even if Pacemaker is running. Defaults to <see langword="null"/>, which
-    /// uses corosync's consensus timeout (4.4 s on three nodes at default timing). Must be greater than zero and at
-    /// most ten minutes.
+    /// uses corosync's consensus timeout (4.4 s on three nodes at default timing), up to a limit of 5 s. A value that
+    /// you set must be greater than zero and at most ten minutes.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -94,11 +94,13 @@ public sealed class LeaderElectionSettings
     /// The delay begins when the work has not stopped within <see cref="RunWhileLeaderOptions.Grace"/>, and leadership
     /// is lost or about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c> has
     /// passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
-    /// process with exit code 1.
+    /// process with exit code 1. It does not do so while a debugger is attached, or in tests that use a fake election
+    /// or an in-process simulator.
     /// </para>
     /// <para>
-    /// With an infinite delay, the library only stops the host. Until the process exits, the work can then run at the
-    /// same time as the next leader's work.
+    /// With an infinite delay, the library only stops the host. Until the process exits, an elected leader's work can
+    /// then run at the same time as the next leader's work. If Pacemaker chose the leader, Pacemaker waits for the work
+    /// to stop, and by default fences the node if that takes too long.
     /// </para>
     /// </remarks>
     public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;

@@ -18,8 +18,8 @@ public static class LeaderServiceCollectionExtensions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// Registering an election only observes who leads. To make this process a candidate for leadership, add a
-    /// <see cref="LeaderBackgroundService"/> or call <see cref="ILeaderElection.RunWhileLeaderAsync"/>. When the host
+    /// On its own, a registered election only observes who leads. To make this process a candidate for leadership, add
+    /// a <see cref="LeaderBackgroundService"/> or call <see cref="ILeaderElection.RunWhileLeaderAsync"/>. When the host
     /// stops, this process gives up leadership.
     /// </para>
     /// <para>
@@ -32,7 +32,7 @@ public static class LeaderServiceCollectionExtensions
     /// <param name="name">
     /// The name of the election, which must be the same in all processes that take part. It is case-sensitive and has 1
     /// to 64 characters, which can be ASCII letters, digits, <c>_</c> and <c>-</c>. If Pacemaker chooses the leader,
-    /// use the name of the Pacemaker resource.
+    /// use the name of the Pacemaker resource, or its <c>name</c> parameter if that is set.
     /// </param>
     /// <param name="configure">
     /// A delegate that configures the settings, or <see langword="null"/> to use the defaults.
@@ -64,7 +64,7 @@ public static class LeaderServiceCollectionExtensions
     /// <param name="name">
     /// The name of the election, which must be the same in all processes that take part. It is case-sensitive and has 1
     /// to 64 characters, which can be ASCII letters, digits, <c>_</c> and <c>-</c>. If Pacemaker chooses the leader,
-    /// use the name of the Pacemaker resource.
+    /// use the name of the Pacemaker resource, or its <c>name</c> parameter if that is set.
     /// </param>
     /// <param name="configuration">
     /// The configuration section that contains the <see cref="LeaderElectionSettings"/>, for example

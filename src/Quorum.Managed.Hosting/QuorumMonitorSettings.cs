@@ -194,7 +194,8 @@ public sealed class QuorumMonitorSettings
     /// The delay begins when the work has not stopped within <see cref="RunWhileQuorateOptions.Grace"/>, and quorum is
     /// lost or the lease is about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c>
     /// has passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
-    /// process with exit code 1.
+    /// process with exit code 1. It does not do so while a debugger is attached, or in tests that use a fake monitor or
+    /// an in-process simulator.
     /// </para>
     /// <para>
     /// With an infinite delay, the library only stops the host. Until the process exits, the work can then keep running

@@ -83,10 +83,10 @@ public interface ILeaderElection
     /// and will not be started again.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// The leader is elected, and <see cref="RunWhileLeaderOptions.Grace"/> is too long. It must be less than 2 s, and
-    /// shorter still if corosync's timeouts are short. This exception is also thrown if you passed
-    /// <see cref="Leadership.TokenRefused"/> a fencing token so high that the election cannot issue a higher one. The
-    /// message gives the limit or the token.
+    /// The processes elect the leader, and <see cref="RunWhileLeaderOptions.Grace"/> is too long. In a real cluster, it
+    /// must be less than 2 s, and shorter still if corosync's timeouts are short. This exception is also thrown if you
+    /// passed <see cref="Leadership.TokenRefused"/> a fencing token so high that the election cannot issue a higher
+    /// one. The message gives the limit or the token.
     /// </exception>
     /// <exception cref="ArgumentException">An option is out of range.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
@@ -99,7 +99,7 @@ public interface ILeaderElection
     /// <para>
     /// The work of an elected leader is cancelled early enough that it has <see cref="RunWhileLeaderOptions.Grace"/> to
     /// stop before another process can lead. For a leader that Pacemaker chose, Pacemaker waits for the work to stop,
-    /// or fences the node.
+    /// and by default fences the node if that takes too long.
     /// </para>
     /// <para>
     /// Concurrent calls on the same election share one term. This process gives up that term only when the work of all
