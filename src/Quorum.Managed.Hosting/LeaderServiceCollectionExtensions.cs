@@ -130,7 +130,7 @@ public static class LeaderServiceCollectionExtensions
 
 // Follows the election while the host runs, and logs who leads.
 internal sealed class LeaderElectionService(LeaderElection election, SafeLogger logger, IServiceProvider services)
-    : WatcherService(services, election)
+    : LifetimeService(services, election)
 {
     private readonly LeaderElection _election = election;
 

@@ -5,7 +5,7 @@ namespace Quorum.Managed.Hosting;
 // Runs the monitor while the host runs.
 internal sealed class QuorumMonitorService(
     QuorumMonitor monitor, ILogger<QuorumMonitor> logger, IServiceProvider services, string? key = null)
-    : WatcherService(services, monitor)
+    : LifetimeService(services, monitor)
 {
     private readonly QuorumMonitor _monitor = monitor;
     private readonly SafeLogger _logger = new(logger);

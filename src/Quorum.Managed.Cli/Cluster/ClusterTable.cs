@@ -173,7 +173,7 @@ internal sealed class ClusterTableCommand(
 
     private async Task<int> ShowAsync(CancellationToken cancellationToken)
     {
-        FirstProcess.EndOnSignals();
+        Pid1Signals.EndOnSignals();
         await using ClusterViewReader reader = CreateReader();
         ClusterTable table = await ReadAsync(reader, cancellationToken);
         if (table.Doubt is { } doubt)

@@ -71,7 +71,7 @@ internal sealed class MapCommand(
 
     private async Task<int> ShowAsync(CancellationToken cancellationToken)
     {
-        FirstProcess.EndOnSignals();
+        Pid1Signals.EndOnSignals();
         List<string> lines = await AnswerLimit.AskAsync(
             options,
             async limit =>

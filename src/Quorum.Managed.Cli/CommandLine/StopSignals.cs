@@ -100,7 +100,7 @@ internal sealed class StopSignals
 
 // The first process of a container ignores each signal that it does not handle. So a command that handles none would
 // keep its container alive for the whole stop timeout. Elsewhere the kernel ends the process.
-internal static class FirstProcess
+internal static class Pid1Signals
 {
     private static readonly List<PosixSignalRegistration> Registrations = [];
 

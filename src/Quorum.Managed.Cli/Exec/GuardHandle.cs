@@ -26,7 +26,7 @@ internal sealed unsafe class GuardHandle
     private readonly KillSchedule _schedule;
     private int _pid;
     private Channel _channel;
-    private RunTime _time;
+    private CommandDeadlines _time;
     private bool _hasSentTime;
     private bool _isEnding;
     private bool _hasFirstEnded;
@@ -78,7 +78,7 @@ internal sealed unsafe class GuardHandle
     // The guard keeps a copy of the descriptor open until nothing of the command is left.
     public bool Hold(int descriptor) => _channel.Send(GuardMessage.Hold(), descriptor);
 
-    public void Start(RunTime time, ulong token)
+    public void Start(CommandDeadlines time, ulong token)
     {
         IsReady = false;
         _isEnding = _hasFirstEnded = _hasReportedKill = false;
@@ -87,9 +87,9 @@ internal sealed unsafe class GuardHandle
     }
 
     // The command may run on. A guard that somebody has stopped could not keep to the end of a lease.
-    public void Renew(RunTime time)
+    public void Renew(CommandDeadlines time)
     {
-        if (time.DeadAt != RunTime.Never)
+        if (time.DeadAt != CommandDeadlines.Never)
         {
             Continue();
         }
@@ -139,7 +139,7 @@ internal sealed unsafe class GuardHandle
         Libc.Pollfd poll = new() { Descriptor = Descriptor, Events = Libc.PollIn };
         while (Libc.Ppoll(&poll, 1, AnswerTimeout) > 0
             && Receive() is { } message
-            && message.Word != GuardWord.Suspended)
+            && message.Kind != GuardMessageKind.Suspended)
         {
             late.Add(message);
         }
@@ -162,29 +162,29 @@ internal sealed unsafe class GuardHandle
 
         GuardMessage? message = _channel.Receive();
         IsGone = message is null;
-        if (message is not { } received || received.Word == GuardWord.None)
+        if (message is not { } received || received.Kind == GuardMessageKind.None)
         {
             return null;
         }
 
-        if (received.Word == GuardWord.Ready)
+        if (received.Kind == GuardMessageKind.Ready)
         {
             Command = received.Pid;
             IsReady = true;
-            if (_withoutGroup is { } warning && !CommandGroup.Contains(_pid, Command))
+            if (_withoutGroup is { } warning && !CommandCgroup.Contains(_pid, Command))
             {
                 _notify(warning);
             }
 
             _withoutGroup = null;
         }
-        else if (received.Word == GuardWord.Killed)
+        else if (received.Kind == GuardMessageKind.Killed)
         {
             ReportKill(received.KillReport.Text);
         }
 
-        _hasFirstEnded |= received.Word == GuardWord.Ended;
-        _hasAnswered |= received.Word is GuardWord.Ending or GuardWord.Gone;
+        _hasFirstEnded |= received.Kind == GuardMessageKind.Ended;
+        _hasAnswered |= received.Kind is GuardMessageKind.Ending or GuardMessageKind.Gone;
         return received;
     }
 
@@ -282,7 +282,7 @@ internal sealed unsafe class GuardHandle
             Libc.AwaitChildren(CloseTime, last: _pid);
         }
 
-        CommandGroup.RemoveFor(_pid);
+        CommandCgroup.RemoveFor(_pid);
     }
 
     // Asks for a process that waits to become the command. Call it only when nothing of the last command is left. A
@@ -360,8 +360,8 @@ internal sealed unsafe class GuardHandle
         }
 
         int[] living = _tree.Living.ToArray();
-        int[] members = [.. living.Where(process => CommandGroup.Contains(_pid, process))];
-        int[] others = members.Length > 0 && CommandGroup.KillFor(_pid) ? [.. living.Except(members)] : living;
+        int[] members = [.. living.Where(process => CommandCgroup.Contains(_pid, process))];
+        int[] others = members.Length > 0 && CommandCgroup.KillFor(_pid) ? [.. living.Except(members)] : living;
         Leftover[] refused = [.. others.Select(Kill).OfType<Leftover>()];
         return refused.Length > 0 ? refused[0] with { Count = refused.Length } : null;
     }
@@ -372,7 +372,7 @@ internal sealed unsafe class GuardHandle
         && !_hasFirstEnded
         && !File.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{Command}/stat"))
         && Kill(Command) is { } refused
-        && !CommandGroup.KillFor(_pid)
+        && !CommandCgroup.KillFor(_pid)
             ? refused
             : null;
 

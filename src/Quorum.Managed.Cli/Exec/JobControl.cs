@@ -77,7 +77,7 @@ internal sealed class JobControl(GuardHandle guard)
         return true;
     }
 
-    public void Resume(RunTime time)
+    public void Resume(CommandDeadlines time)
     {
         if (_wantsTerminal)
         {

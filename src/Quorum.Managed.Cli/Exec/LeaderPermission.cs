@@ -23,7 +23,7 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     public override string Missing => "not the leader of " + election.Name;
 
-    public override bool IsHeld => _term is { Lasts: true } && (_end is null || _now < RunTime.TermAt);
+    public override bool IsHeld => _term is { Lasts: true } && (_end is null || _now < Deadlines.TermAt);
 
     // A term that is lost does not come back.
     public override bool IsDenied => !IsHeld;
@@ -32,11 +32,11 @@ internal sealed class LeaderPermission(LeaderElection election, TimeSpan? grace,
 
     // If Pacemaker chooses the leader, nobody else acts before this process has let go. Even so, an exec that hangs
     // must not keep the others waiting until this node is fenced.
-    public override RunTime RunTime => _end is { } end
-        ? Plan.RunTimeUntil(end)
-        : new RunTime(_now + maxStaleness, RunTime.Never);
+    public override CommandDeadlines Deadlines => _end is { } end
+        ? Plan.DeadlinesUntil(end)
+        : new CommandDeadlines(_now + maxStaleness, CommandDeadlines.Never);
 
-    public override Moment? Deadline => RunTime.DeadAt;
+    public override Moment? Deadline => Deadlines.DeadAt;
 
     public override ulong Token => _term?.Term.Token ?? 0;
 

@@ -8,7 +8,7 @@ internal sealed class PacemakerPermission(
     // For how long after maintenance mode a command waits for corosync, which may have been started just before.
     private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(30);
 
-    private PacemakerOrder _order = new();
+    private PacemakerDirective _order = new();
     private Moment _now;
 
     // Until when a command that runs needs no quorum.
@@ -28,7 +28,8 @@ internal sealed class PacemakerPermission(
 
     public override Moment ConfirmedAt => _order.IsInMaintenance ? _order.AskedAt : quorum.ConfirmedAt;
 
-    public override RunTime RunTime => IsSpared ? new RunTime(_now + maxStaleness, RunTime.Never) : quorum.RunTime;
+    public override CommandDeadlines Deadlines =>
+        IsSpared ? new CommandDeadlines(_now + maxStaleness, CommandDeadlines.Never) : quorum.Deadlines;
 
     public override ulong Token => quorum.Token;
 
@@ -45,7 +46,7 @@ internal sealed class PacemakerPermission(
     public override void Read(Moment now)
     {
         _now = now;
-        PacemakerOrder order = pacemaker.Latest;
+        PacemakerDirective order = pacemaker.Latest;
         if (order.IsInMaintenance != _order.IsInMaintenance)
         {
             // An administrator who is about to stop corosync should know that exec has noticed.

@@ -10,13 +10,13 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
     // An answer takes some 30 ms of processor time.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private PacemakerOrder _latest = new();
+    private PacemakerDirective _latest = new();
     private NodeId? _node;
 
     // Kept while Pacemaker answers and this node is not online. That can last, and new connections cost corosync much.
     private ClusterViewReader? _reader;
 
-    public PacemakerOrder Latest => Volatile.Read(ref _latest);
+    public PacemakerDirective Latest => Volatile.Read(ref _latest);
 
     // changed is called by another thread after each answer.
     public void Start(Action changed) =>
@@ -32,7 +32,7 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
         }
     }
 
-    private async Task<PacemakerOrder> AskAsync()
+    private async Task<PacemakerDirective> AskAsync()
     {
         Moment asked = Libc.Now;
         PacemakerAnswer answer = await CrmMon.AskAsync(CrmMon.DefaultTimeout, CancellationToken.None);
@@ -56,7 +56,7 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
         }
 
         return _node is { } id && answer.View?.Find(id) is { IsOnline: true } node
-            ? PacemakerOrder.Of(node, answer.View, asked)
+            ? PacemakerDirective.Of(node, answer.View, asked)
             : _latest with
             {
                 IsAnswered = false,
@@ -74,7 +74,7 @@ internal sealed class PacemakerWatch(CorosyncConnectionOptions corosync)
 }
 
 // What Pacemaker has this node do. While the cluster stack is restarted nobody answers, and the last order holds.
-internal sealed record PacemakerOrder
+internal sealed record PacemakerDirective
 {
     // Whether the last question was answered.
     public bool IsAnswered { get; init; }
@@ -96,7 +96,7 @@ internal sealed record PacemakerOrder
     public Moment AskedAt { get; init; }
 
     // stop-all-resources is a standby of every node. Maintenance mode goes before both, as it does for a resource.
-    public static PacemakerOrder Of(PacemakerNode node, PacemakerView cluster, Moment asked)
+    public static PacemakerDirective Of(PacemakerNode node, PacemakerView cluster, Moment asked)
     {
         bool isInMaintenance = node.IsInMaintenance || cluster.IsInMaintenance;
         return new()

@@ -27,10 +27,10 @@ internal abstract class Permission : IDisposable
     public abstract Moment ConfirmedAt { get; }
 
     // Until when a running command may run.
-    public abstract RunTime RunTime { get; }
+    public abstract CommandDeadlines Deadlines { get; }
 
     // When the command must be dead, also after the permission was lost. A reload of corosync can make that earlier
-    // than RunTime has said. Null if nothing is known beyond that.
+    // than Deadlines has said. Null if nothing is known beyond that.
     public virtual Moment? Deadline => null;
 
     // The command's fencing token, zero if there is none.
@@ -58,7 +58,7 @@ internal abstract class Permission : IDisposable
     public abstract bool CanStart(TimeSpan held);
 
     // Whether other nodes may soon act, whatever exec does. next: when exec will look again.
-    public virtual bool IsEnding(Moment next) => RunTime.DeadAt <= next;
+    public virtual bool IsEnding(Moment next) => Deadlines.DeadAt <= next;
 
     // Why a command can never start with these options, or null.
     public virtual string? Refusal(Moment now) => null;

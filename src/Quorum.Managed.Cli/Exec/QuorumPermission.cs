@@ -24,9 +24,9 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
 
     public override Moment ConfirmedAt => _snapshot.ConfirmedAt;
 
-    public override RunTime RunTime => options.Strict
-        ? Plan.RunTimeUntil(LeaseEnd)
-        : new RunTime(_snapshot.ConfirmedAt + options.MaxStaleness, RunTime.Never);
+    public override CommandDeadlines Deadlines => options.Strict
+        ? Plan.DeadlinesUntil(LeaseEnd)
+        : new CommandDeadlines(_snapshot.ConfirmedAt + options.MaxStaleness, CommandDeadlines.Never);
 
     public override Moment? Deadline => _snapshot.UnknownReason == QuorumUnknownReason.LeaseExpired ? Libc.Now : null;
 

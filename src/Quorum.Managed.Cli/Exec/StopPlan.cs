@@ -25,7 +25,7 @@ internal readonly record struct StopPlan(TimeSpan? GivenGrace, TimeSpan? MinRema
         };
     }
 
-    public RunTime RunTimeUntil(Moment end) => new(end - KillTime - Grace, end - KillTime);
+    public CommandDeadlines DeadlinesUntil(Moment end) => new(end - KillTime - Grace, end - KillTime);
 
     // If less time is left than the usual minimum, the period is running out: the command would get SIGTERM at once.
     public bool CanStart(TimeSpan left) => left >= MinRemaining;

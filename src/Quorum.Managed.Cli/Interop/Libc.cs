@@ -43,7 +43,7 @@ internal static unsafe partial class Libc
             long* time = stackalloc long[2];
             return ClockGettime(BootTime, time) == 0
                 ? new Moment((time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick))
-                : RunTime.Never;
+                : CommandDeadlines.Never;
         }
     }
 

@@ -33,7 +33,7 @@ internal static class LeadersCommand
     private static async Task<int> ShowAsync(
         CommandHost host, QuorumConnectionOptions options, string? name, bool json, CancellationToken cancellationToken)
     {
-        FirstProcess.EndOnSignals();
+        Pid1Signals.EndOnSignals();
         (KeyValuePair<string, LeaderInfo?>[] shown, string[] known, Doubt? doubt) =
             await AnswerLimit.AskAsync(options, limit => AskAsync(options, name, limit.Token), cancellationToken);
         int exitCode = shown.All(static pair => pair.Value is not null) ? ExitCodes.Done : ExitCodes.NothingFound;

@@ -72,7 +72,7 @@ internal static class StatusAnswer
         bool isQuiet,
         CancellationToken cancellationToken)
     {
-        FirstProcess.EndOnSignals();
+        Pid1Signals.EndOnSignals();
         StatusReport report;
         try
         {

@@ -29,7 +29,7 @@ internal sealed record StatusReport
     public StatusDetails Details { get; init; } = new();
 
     // Null without the question check --without.
-    public WithoutAnswer? Without { get; init; }
+    public CheckWithoutAnswer? Without { get; init; }
 
     // Pacemaker's answer affects only that of check --without.
     public PacemakerAnswer Pacemaker { get; init; } = PacemakerAnswer.None;

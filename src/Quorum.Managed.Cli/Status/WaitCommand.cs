@@ -21,7 +21,7 @@ internal static class WaitCommand
         Option<bool> quiet = Quiet.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
-            FirstProcess.EndOnSignals();
+            Pid1Signals.EndOnSignals();
             bool isQuiet = result.GetValue(quiet);
             bool json = daemon.Json(result);
             await using QuorumMonitor monitor = arguments.Create(result, host.WriteError);

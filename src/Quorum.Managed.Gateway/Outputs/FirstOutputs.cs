@@ -62,10 +62,10 @@ internal sealed class FirstOutputs(GatewayOptions options) : IDisposable
     {
         foreach (string election in options.Leaders)
         {
-            StateWord.Not(StateFormat.Keepalived).WriteTo(StateFile.PathOf(path, election));
+            StateFileContent.Not(StateFormat.Keepalived).WriteTo(StateFile.PathOf(path, election));
         }
 
-        return StateWord.Not(format).WriteTo(path);
+        return StateFileContent.Not(format).WriteTo(path);
     }
 
     // late: the result for a file that takes too long.

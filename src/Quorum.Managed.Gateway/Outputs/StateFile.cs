@@ -23,7 +23,7 @@ internal sealed class StateFile(
     private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(1);
 
     private readonly MonitorClock _clock = new();
-    private readonly StateWord _not = StateWord.Not(format);
+    private readonly StateFileContent _not = StateFileContent.Not(format);
     private readonly AutoResetEvent _wake = new(initialState: false);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Thread? _thread;
@@ -110,7 +110,7 @@ internal sealed class StateFile(
         }
 
         // Until a keeper has started, write no "quorate": nothing would take it back if this process was killed.
-        StateWord word = Word();
+        StateFileContent word = Word();
         string problem = (word.End is null ? word : _not).WriteTo(path);
         return _startProblem ?? problem;
     }
@@ -146,7 +146,7 @@ internal sealed class StateFile(
         problems.Set(path, isWritten ? null : problem);
     }
 
-    private StateWord Word()
+    private StateFileContent Word()
     {
         // Pacemaker names another leader only when this node has given up the lead or is fenced, so no lease is needed.
         // With two nodes, Pacemaker names the node that is left, and that node cannot get a lease.
@@ -156,7 +156,7 @@ internal sealed class StateFile(
         string? ring = snapshot.RingId?.ToString();
         if (snapshot.State != QuorumState.Quorate)
         {
-            return StateWord.Not(format, snapshot.State, ring);
+            return StateFileContent.Not(format, snapshot.State, ring);
         }
 
         if (election is { Leader: not { IsThisNode: true } })
@@ -168,6 +168,6 @@ internal sealed class StateFile(
         TimeSpan left = monitors.MaxStaleness - (monitor.ConfirmationAge ?? TimeSpan.Zero);
         Moment end = snapshot.LeasedUntil ?? _clock.Now() + left;
         DateTimeOffset wallEnd = snapshot.ValidUntil ?? DateTimeOffset.UtcNow + left;
-        return StateWord.Quorate(format, end, wallEnd.UtcDateTime, ring);
+        return StateFileContent.Quorate(format, end, wallEnd.UtcDateTime, ring);
     }
 }

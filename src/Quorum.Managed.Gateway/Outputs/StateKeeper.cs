@@ -23,8 +23,8 @@ internal sealed class StateKeeper(string path, StateFormat format, TimeProvider 
     private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(1);
 
     private readonly AutoResetEvent _wake = new(initialState: false);
-    private readonly StateWord _not = StateWord.Not(format);
-    private volatile StateWord? _word;
+    private readonly StateFileContent _not = StateFileContent.Not(format);
+    private volatile StateFileContent? _word;
     private volatile bool _ended;
 
     // Returns at the end of the input. Ignores signals that are sent to the whole process group, because the gateway
@@ -43,10 +43,10 @@ internal sealed class StateKeeper(string path, StateFormat format, TimeProvider 
         new Thread(() => Read(input)) { IsBackground = true, Name = "the gateway's words" }.Start();
         output.WriteLine();
         _wake.WaitOne(FirstWait);
-        StateWord? answered = null;
+        StateFileContent? answered = null;
         while (!_ended)
         {
-            StateWord? word = _word;
+            StateFileContent? word = _word;
             // Write the file even if there is no new state, because somebody may have removed it, and keepalived treats
             // a missing file as "quorate".
             string problem = (word is null || Remaining(word) <= TimeSpan.Zero ? _not : word).WriteTo(path);
@@ -72,7 +72,7 @@ internal sealed class StateKeeper(string path, StateFormat format, TimeProvider 
         {
             while (input.ReadLine() is { } line)
             {
-                _word = StateWord.Parse(line);
+                _word = StateFileContent.Parse(line);
                 _wake.Set();
             }
         }
@@ -85,7 +85,7 @@ internal sealed class StateKeeper(string path, StateFormat format, TimeProvider 
         _wake.Set();
     }
 
-    private TimeSpan Remaining(StateWord word) => word.End is { } end ? end - clock.Now() : TimeSpan.MaxValue;
+    private TimeSpan Remaining(StateFileContent word) => word.End is { } end ? end - clock.Now() : TimeSpan.MaxValue;
 }
 
 // Runs the keeper of the state file as a child process of the same program. The keeper's input closes when this process
@@ -134,7 +134,7 @@ internal sealed class KeeperProcess : IDisposable
     }
 
     // Sends a state and returns the keeper's answer. Returns null while the keeper is starting, and if it is lost.
-    public string? Ask(StateWord word)
+    public string? Ask(StateFileContent word)
     {
         _hasStarted = _hasStarted || _answers.TryTake(out _);
         if (!_hasStarted)

@@ -295,7 +295,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
         T? connection = null;
         try
         {
-            connection = create(await Exchanges
+            connection = create(await TypedRequests
                 .ConnectAsync(options, service, deadline, mode).ConfigureAwait(false));
             await connection.StartAsync(deadline, mode).ConfigureAwait(false);
             T result = connection;

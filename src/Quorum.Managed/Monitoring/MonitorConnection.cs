@@ -29,7 +29,7 @@ internal interface IMonitorConnection : IAsyncDisposable
     ValueTask<StallRecord?> ReadStallAsync(CancellationToken cancellationToken);
 
     // Null if this daemon offers no statistics.
-    ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken);
+    ValueTask<TotemTokenState?> ReadTokenAsync(CancellationToken cancellationToken);
 
     ValueTask<DaemonConfiguration> ReadConfigurationAsync(bool onlyTiming, CancellationToken cancellationToken);
 
@@ -182,7 +182,7 @@ internal sealed class MonitorConnection : IMonitorConnection
         return _keepsRecord.Value ? record : null;
     }
 
-    public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
+    public ValueTask<TotemTokenState?> ReadTokenAsync(CancellationToken cancellationToken) =>
         _records.ReadTokenAsync(cancellationToken);
 
     public ValueTask<DaemonConfiguration> ReadConfigurationAsync(

@@ -62,7 +62,7 @@ public abstract class ExecFixture
         await Task.WhenAll(living.Select(GoneAsync));
 
         // A guard that is killed with its exec leaves its control group, and the next guard with that pid gets none.
-        living.Concat(_guards).ToList().ForEach(CommandGroup.RemoveFor);
+        living.Concat(_guards).ToList().ForEach(CommandCgroup.RemoveFor);
 
         await Simulator.DisposeAsync();
         Directory.Delete(Folder, recursive: true);

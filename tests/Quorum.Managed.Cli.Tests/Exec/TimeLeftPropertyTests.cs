@@ -77,7 +77,7 @@ public sealed class TimeLeftPropertyTests
         iter: Iterations);
 
     private static TimeSpan TimeUntilSigterm(StopPlan plan, TimeSpan left) =>
-        plan.RunTimeUntil(default(Moment) + left).TermAt - default(Moment);
+        plan.DeadlinesUntil(default(Moment) + left).TermAt - default(Moment);
 
     private static StopPlan Plan(TimedCluster cluster, TimeSpan? grace) =>
         cluster.IsTerm ? StopPlan.ForTerm(grace, cluster.MinRemaining) : new(grace, cluster.MinRemaining);

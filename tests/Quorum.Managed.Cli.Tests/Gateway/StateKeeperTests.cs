@@ -24,7 +24,8 @@ public sealed class StateKeeperTests
         StreamWriter gateway = new(pipe.Writer.AsStream()) { AutoFlush = true };
         try
         {
-            StateWord yes = StateWord.Quorate(StateFormat.Keepalived, time.Now() + lease, DateTime.UtcNow, null);
+            StateFileContent yes =
+                StateFileContent.Quorate(StateFormat.Keepalived, time.Now() + lease, DateTime.UtcNow, null);
             await gateway.WriteLineAsync(yes.ToLine());
             await Wait.UntilAsync(() => File.ReadAllText(file) == "0\n", "the yes");
             if (isGone)

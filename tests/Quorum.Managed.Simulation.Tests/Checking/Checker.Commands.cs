@@ -20,7 +20,7 @@ internal sealed partial class Checker
             $"{exec} ends with {code}");
     }
 
-    public void CommandBegins(CommandRun command, RunTime time)
+    public void CommandBegins(CommandRun command, CommandDeadlines time)
     {
         ExecProcess exec = command.Exec;
         Story.Tell($"{command} begins");
@@ -35,7 +35,7 @@ internal sealed partial class Checker
             $"{command} starts again without --restart, or without its pause");
         if (exec.Leads)
         {
-            command.Source = time.DeadAt == RunTime.Never ? LeaderSource.Pacemaker : LeaderSource.Election;
+            command.Source = time.DeadAt == CommandDeadlines.Never ? LeaderSource.Pacemaker : LeaderSource.Election;
             command.Group = command.Source == LeaderSource.Election ? exec.Client.Candidate : null;
             Require(
                 _commands.TrueForAll(other => other.Exec.Machine.IsAsleep || IsOverlooked(other.Group, command.Source)
@@ -57,14 +57,14 @@ internal sealed partial class Checker
     }
 
     // The guard keeps to these times, whatever happens to exec.
-    public void CommandMayRun(CommandRun command, RunTime time)
+    public void CommandMayRun(CommandRun command, CommandDeadlines time)
     {
         ExecProcess exec = command.Exec;
         if (exec.IsStrict || command.Source == LeaderSource.Election)
         {
             Moment end = exec.Leads ? TermEnds(exec.Client) : LeaseEnds(exec.Client, isRelied: true);
             Require(
-                time.DeadAt != RunTime.Never
+                time.DeadAt != CommandDeadlines.Never
                     && TrueMoment(exec, time.DeadAt + KillTime) <= Moment.Later(end, Now + KillTime),
                 $"{command} may run until after the end of its lease or term");
             Require(

@@ -94,7 +94,7 @@ internal sealed class ExecProcess : UserProcess
         Permission permission = Election is not null
             ? new LeaderPermission(Election, GivenGrace, Options.MaxStaleness)
             : new QuorumPermission(Monitor!, Options, GivenGrace);
-        ExecMachine machine = new(permission, Options, new StartState(0), _guard, new Notices());
+        ExecMachine machine = new(permission, Options, new StartState(0), _guard, new StderrWriter());
         machine.Start();
         int? code = null;
         while (code is null)

@@ -11,7 +11,7 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(0.5);
 
     private readonly Queue<GuardMessage> _messages = new();
-    private RunTime _time;
+    private CommandDeadlines _time;
     private Moment _commandEnds;
     private Moment? _nextLook;
     private bool _isLost;
@@ -32,7 +32,7 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
 
     private Checker Checker => exec.World.Checker;
 
-    private Moment Due => Earlier(Earlier(_time.DeadAt, _commandEnds), _isLost ? RunTime.Never : _time.TermAt);
+    private Moment Due => Earlier(Earlier(_time.DeadAt, _commandEnds), _isLost ? CommandDeadlines.Never : _time.TermAt);
 
     public GuardMessage? Receive() => _messages.TryDequeue(out GuardMessage message) ? message : null;
 
@@ -44,9 +44,9 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
         return true;
     }
 
-    public void Start(RunTime time, ulong token)
+    public void Start(CommandDeadlines time, ulong token)
     {
-        (IsReady, _time, _commandEnds, _isLost) = (false, time, RunTime.Never, false);
+        (IsReady, _time, _commandEnds, _isLost) = (false, time, CommandDeadlines.Never, false);
         if (exec.IsDead || Uptime >= Due)
         {
             Send(GuardMessage.Ending(EndCause.TimeIsOver));
@@ -64,7 +64,7 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
         Look();
     }
 
-    public void Renew(RunTime time)
+    public void Renew(CommandDeadlines time)
     {
         if (Command is not null && !exec.IsDead)
         {
@@ -114,7 +114,7 @@ internal sealed class GuardHandle(ExecProcess exec, ExecOptions options)
     // The command only gets SIGTERM from the service manager, and a further one changes nothing.
     public void Send(GuardMessage message)
     {
-        if (message.Word != GuardWord.Again)
+        if (message.Kind != GuardMessageKind.Again)
         {
             _messages.Enqueue(message);
             exec.Wake();

@@ -26,7 +26,7 @@ internal static class LeaderWait
 
 internal sealed record StartState(ulong Ignored);
 
-internal sealed class Notices
+internal sealed class StderrWriter
 {
     public bool AreFlushed => true;
 
@@ -55,7 +55,7 @@ internal sealed class JobControl(GuardHandle guard)
 
     public bool Suspend(bool fromCommand, bool byTerminal, bool mayStop) => throw new NotSupportedException();
 
-    public void Resume(RunTime time) => throw new NotSupportedException();
+    public void Resume(CommandDeadlines time) => throw new NotSupportedException();
 
     public void TakeBackTerminal()
     {

@@ -68,14 +68,14 @@ public sealed class LeaseOrderTests : SimulatorFixture
     public async Task Ring_that_forms_after_the_first_counter_was_read_shows_in_all_counters_of_rings()
     {
         using DaemonRecords records = new(At(1), Wait.Bound);
-        TokenState before = (await records.ReadTokenAsync(default))!.Value;
+        TotemTokenState before = (await records.ReadTokenAsync(default))!.Value;
         Refuses = (_, _) =>
         {
             Refuses = null;
             Nodes.Cluster.Leave(3);
             return null;
         };
-        TokenState read = (await records.ReadTokenAsync(default))!.Value;
+        TotemTokenState read = (await records.ReadTokenAsync(default))!.Value;
         Assert.That(read.GatherEntered, Is.GreaterThan(before.GatherEntered));
         Assert.That(read.CommitEntered, Is.GreaterThan(before.CommitEntered));
         Assert.That(read.OperationalEntered, Is.GreaterThan(before.OperationalEntered));

@@ -266,7 +266,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
 
             return answers == 3 && isMissing ? CorosyncError.NotExist : null;
         };
-        TokenState read = (await records.ReadTokenAsync(default))!.Value;
+        TotemTokenState read = (await records.ReadTokenAsync(default))!.Value;
         Assert.That(read.CommitEntered, Is.EqualTo(isMissing ? read.OperationalEntered : read.GatherEntered));
         Assert.That(read.OperationalEntered, Is.GreaterThan(read.GatherEntered));
     }

@@ -215,7 +215,7 @@ public sealed class StrictRunTests : MonitorFixture
     private QuorumMonitor StartMonitor(TimeSpan? probeInterval)
     {
         Daemon.Timing = LeaseScene.TimingOf(3650, 4380, 869);
-        Daemon.Token = new TokenState(1000, 3, 3, 3);
+        Daemon.Token = new TotemTokenState(1000, 3, 3, 3);
         QuorumMonitor monitor = new(
             new()
             {

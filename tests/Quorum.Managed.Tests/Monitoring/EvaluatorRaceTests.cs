@@ -110,7 +110,7 @@ public sealed class EvaluatorRaceTests : EvaluatorFixture
         LeaseScene scene = new();
         scene.Connect();
         IOException error = new("No.");
-        TokenReading failed = new(null, IsUnavailable: false, scene.Time.Now(), error);
+        TotemTokenReading failed = new(null, IsUnavailable: false, scene.Time.Now(), error);
         scene.Evaluator.Answered(true, scene.Time.Now(), scene.Evaluator.Notifications, failed);
         Assert.That(scene.Now.Error, Is.SameAs(error));
     }
@@ -130,7 +130,7 @@ public sealed class EvaluatorRaceTests : EvaluatorFixture
                 Assert.That(evaluator.Snapshot.UnknownReason, Is.EqualTo(QuorumUnknownReason.Stale));
             }
 
-            TokenReading counters = new(new TokenState(tokens, 1, 1, 1), IsUnavailable: false, clock.Now());
+            TotemTokenReading counters = new(new TotemTokenState(tokens, 1, 1, 1), IsUnavailable: false, clock.Now());
             StallReading record = new(default(StallRecord), IsMissing: false, clock.Now());
             evaluator.Answered(true, clock.Now(), evaluator.Notifications, counters, record);
             Assert.That(evaluator.Snapshot.IsQuorate, Is.EqualTo(tokens > 1));

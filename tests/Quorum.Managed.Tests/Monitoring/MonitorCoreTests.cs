@@ -179,7 +179,7 @@ public sealed class MonitorCoreTests
     private static bool AreCancelled(QuoratePeriod period) =>
         period.Lost.IsCancellationRequested && period.Users.IsCancellationRequested;
 
-    private static TokenTiming TimingOf(int consensus) =>
+    private static TotemTokenTiming TimingOf(int consensus) =>
         LeaseScene.TimingOf(LeaseScene.Token, consensus, LeaseScene.Retransmit);
 
     // Its lease has just been renewed.
@@ -205,7 +205,7 @@ public sealed class MonitorCoreTests
         ConfiguredVotes votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1));
         core.ConfigurationRead(new(TimingOf(LeaseScene.Consensus), votes, OnlyTiming: false, _time.Now()));
         core.ProofRead(new(new RingProof(Ring, _time.Now()), null));
-        TokenReading counters = new(new TokenState(1, 1, 1, 1), false, _time.Now());
+        TotemTokenReading counters = new(new TotemTokenState(1, 1, 1, 1), false, _time.Now());
         _ = core.Answered(true, _time.Now(), core.Facts.Notifications, counters, null);
     }
 

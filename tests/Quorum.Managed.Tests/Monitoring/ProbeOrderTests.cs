@@ -10,7 +10,7 @@ public sealed class ProbeOrderTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     // These timeouts give a lease of 2 s. Before the reload it lasts 3.5 s.
-    private static readonly TokenTiming Reloaded = LeaseScene.TimingOf(1750, 2100, 400);
+    private static readonly TotemTokenTiming Reloaded = LeaseScene.TimingOf(1750, 2100, 400);
 
     private SuspendableTimeProvider _time = null!;
     private FakeDaemon _daemon = null!;

@@ -23,14 +23,14 @@ internal sealed class FakeDaemon
     public QuorumType Type { get; set; } = QuorumType.Set;
 
     // Null: this daemon offers no statistics.
-    public TokenState? Token { get; set; }
+    public TotemTokenState? Token { get; set; }
 
     // Null: this daemon tells of no stalls. An error of RecordError comes first.
     public StallRecord? Stall { get; set; } = default(StallRecord);
 
     public Exception? RecordError { get; set; }
 
-    public TokenTiming? Timing { get; set; }
+    public TotemTokenTiming? Timing { get; set; }
 
     // What the messages of a lease have achieved. The monitor takes it with its next question.
     public ProofResult Proof { get; set; } = new(null, null);
@@ -247,7 +247,7 @@ internal sealed class FakeDaemon
             return daemon.Proof;
         }
 
-        public ValueTask<TokenState?> ReadTokenAsync(CancellationToken cancellationToken)
+        public ValueTask<TotemTokenState?> ReadTokenAsync(CancellationToken cancellationToken)
         {
             daemon.ReadsStatistics?.Invoke();
             return daemon.TokenError is { } error ? throw error : new(daemon.Token);

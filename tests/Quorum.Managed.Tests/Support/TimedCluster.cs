@@ -36,7 +36,8 @@ internal sealed record TimedCluster(int TokenMilliseconds, double ConsensusFacto
         TimeSpan token = TimeSpan.FromMilliseconds(TokenMilliseconds);
         TimeSpan retransmit = token / (Retransmits + 0.2);
         LeaseTiming lease = new(new QuorumMonitorOptions().LeaseMargin, TimeProvider.System);
-        lease.Read(new DaemonConfiguration(new TokenTiming(token, token * ConsensusFactor, retransmit), Votes: null));
+        lease.Read(
+            new DaemonConfiguration(new TotemTokenTiming(token, token * ConsensusFactor, retransmit), Votes: null));
         return lease;
     }
 }

@@ -18,7 +18,7 @@ internal sealed unsafe class Guard(
 
     private Phase _phase;
     private bool _execGone;
-    private RunTime _time;
+    private CommandDeadlines _time;
 
     // The command's first process.
     private bool _hasEnded;
@@ -52,7 +52,7 @@ internal sealed unsafe class Guard(
         get
         {
             Moment due = Earlier(Deadline, LingerEnd);
-            return due == RunTime.Never ? null : due;
+            return due == CommandDeadlines.Never ? null : due;
         }
     }
 
@@ -75,47 +75,47 @@ internal sealed unsafe class Guard(
         Phase.Running when !_isSuspended || options.IsStrict => Earlier(_time.TermAt, _time.DeadAt),
         Phase.Ending when !IsKilling => Earlier(
             _isLost ? schedule.KillAt : Earlier(schedule.KillAt, _time.TermAt), _time.DeadAt),
-        _ => RunTime.Never,
+        _ => CommandDeadlines.Never,
     };
 
-    private Moment LingerEnd => _phase == Phase.Running && _hasEnded ? _endedAt + LingerTime : RunTime.Never;
+    private Moment LingerEnd => _phase == Phase.Running && _hasEnded ? _endedAt + LingerTime : CommandDeadlines.Never;
 
     public void Handle(GuardMessage message)
     {
-        switch (message.Word)
+        switch (message.Kind)
         {
-            case GuardWord.Prepare:
+            case GuardMessageKind.Prepare:
                 Prepare();
                 break;
-            case GuardWord.Start:
-                Start(message.RunTime, message.Token);
+            case GuardMessageKind.Start:
+                Start(message.Deadlines, message.Token);
                 break;
-            case GuardWord.Renew:
-                _time = message.RunTime;
+            case GuardMessageKind.Renew:
+                _time = message.Deadlines;
                 break;
-            case GuardWord.Suspend:
+            case GuardMessageKind.Suspend:
                 _isSuspended = true;
                 SignalAll(SignalNumber.Stop, repeat: true);
                 _ = exec.Send(GuardMessage.Suspended());
                 break;
-            case GuardWord.Continue:
+            case GuardMessageKind.Continue:
                 _isSuspended = false;
-                _time = message.RunTime;
+                _time = message.Deadlines;
                 SignalAll(SignalNumber.Continue, repeat: false);
                 break;
-            case GuardWord.Stop:
+            case GuardMessageKind.Stop:
                 End(message.Signal, message.Reach, EndCause.Asked);
                 break;
-            case GuardWord.Again:
+            case GuardMessageKind.Again:
                 SignalCommand(message.Signal, Reach.Everyone);
                 break;
-            case GuardWord.Lose:
+            case GuardMessageKind.Lose:
                 Lose(EndCause.Asked);
                 break;
-            case GuardWord.Kill:
+            case GuardMessageKind.Kill:
                 schedule.Shorten(default, KillCause.Interrupts);
                 break;
-            case GuardWord.Signal when child.Pid > 1 && !_hasEnded && _phase != Phase.Idle:
+            case GuardMessageKind.Signal when child.Pid > 1 && !_hasEnded && _phase != Phase.Idle:
                 _ = Libc.Kill(message.Reach == Reach.Job ? -child.Pid : child.Pid, message.Signal);
                 break;
             default:
@@ -271,7 +271,7 @@ internal sealed unsafe class Guard(
         _ = exec.Send(error == 0 ? GuardMessage.Ready(child.Pid) : GuardMessage.NotReady(error));
     }
 
-    private void Start(RunTime time, ulong token)
+    private void Start(CommandDeadlines time, ulong token)
     {
         Reap();
         _time = time;
@@ -337,7 +337,7 @@ internal sealed unsafe class Guard(
     private void SignalCommand(SignalNumber signal, Reach reach)
     {
         // Reading /proc must not delay SIGKILL. A command that was suspended may get a new time with the next message.
-        Moment deadAt = _isLost || Libc.Now < _time.DeadAt ? _time.DeadAt : RunTime.Never;
+        Moment deadAt = _isLost || Libc.Now < _time.DeadAt ? _time.DeadAt : CommandDeadlines.Never;
         if (reach == Reach.Everyone)
         {
             _lastForAll = signal;

@@ -68,7 +68,7 @@ internal static unsafe class GuardProcess
             WithoutRuntimeSettings(image.Environment),
             StartState.Parse(args[2])!,
             options.Exec);
-        CommandGroup? group = CommandGroup.Create();
+        CommandCgroup? group = CommandCgroup.Create();
         plan->GroupDescriptor = group?.Processes ?? -1;
 
         ProcessTree tree = new();
@@ -93,7 +93,7 @@ internal static unsafe class GuardProcess
         // This comes last, because it needs memory and may wait for a reader.
         if (guard.UnreportedKill is { } kill)
         {
-            Notices notices = new();
+            StderrWriter notices = new();
             notices.Add("exec has died, and its guard " + kill.Text);
             notices.Finish();
         }
@@ -118,10 +118,10 @@ internal static unsafe class GuardProcess
     }
 
     // Makes the runtime compile and bind all that stopping needs, while there is memory and nothing to stop.
-    private static void Rehearse(ProcessTree tree, ForkPlan* plan, CommandGroup? group, GuardOptions options)
+    private static void Rehearse(ProcessTree tree, ForkPlan* plan, CommandCgroup? group, GuardOptions options)
     {
         Guard guard = new(tree, new Channel(-1), new CommandChild(plan), new KillSchedule(tree, group), options);
-        RunTime time = new(RunTime.Never, RunTime.Never);
+        CommandDeadlines time = new(CommandDeadlines.Never, CommandDeadlines.Never);
         GuardMessage[] messages =
         [
             GuardMessage.Start(time, token: 1),
@@ -177,7 +177,7 @@ internal static unsafe class GuardProcess
                     execGone = true;
                     guard.OnExecGone();
                 }
-                else if (message.Value.Word == GuardWord.None)
+                else if (message.Value.Kind == GuardMessageKind.None)
                 {
                     break;
                 }

@@ -3,7 +3,7 @@ namespace Quorum.Managed.Cli;
 // When which signal ends a command: it was asked to end at AskedAt, SIGKILL is due at KillAt, and what lives some
 // seconds after the first SIGKILL cannot be ended. The guard keeps to it. exec has the same schedule, so that it can do
 // the guard's work when the guard was killed or hangs.
-internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
+internal sealed class KillSchedule(ProcessTree tree, CommandCgroup? group)
 {
     // A process that still lives this long after SIGKILL may not be signalled by this user, or hangs in the kernel.
     public static readonly TimeSpan KillTime = TimeSpan.FromSeconds(3);
@@ -36,7 +36,7 @@ internal sealed class KillSchedule(ProcessTree tree, CommandGroup? group)
         }
     }
 
-    // Describes a SIGKILL that is sent now. deadAt: as in RunTime.
+    // Describes a SIGKILL that is sent now. deadAt: as in CommandDeadlines.
     public KillReport ReportAt(Moment now, Moment deadAt, bool hasFirstEnded) =>
         new(deadAt < KillAt ? KillCause.Deadline : _cause, now - AskedAt, hasFirstEnded);
 

@@ -60,7 +60,7 @@ internal static class OldDaemonProbe
         };
         try
         {
-            using IpcConnection probe = await Exchanges
+            using IpcConnection probe = await TypedRequests
                 .ConnectAsync(cmap, WireLimits.CmapServiceName, deadline, mode).ConfigureAwait(false);
             OldDaemonProbeResponse answer = await probe
                 .ExchangeAsync<OldDaemonProbeRequest, OldDaemonProbeResponse>(

@@ -103,7 +103,7 @@ internal sealed class LeaseDurations(TimeSpan own)
 
 // The lease duration with which a leader keeps its term when another node fails: docs/timing.md. The time that a quorum
 // device takes to vote is not known, and comes on top.
-internal readonly record struct NeededDuration(TokenTiming Timing, bool HasDevice)
+internal readonly record struct NeededDuration(TotemTokenTiming Timing, bool HasDevice)
 {
     // The shortest duration that is enough. The last renewal can be one interval old at the fault. The next ring takes
     // the totem token's timeout and consensus, and can take consensus once more if the node returns meanwhile. The work

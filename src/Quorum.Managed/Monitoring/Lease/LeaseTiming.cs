@@ -20,7 +20,7 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     private TimeSpan _shortestRetransmit;
     private Moment _changedAt;
 
-    public TokenTiming? Timing { get; private set; }
+    public TotemTokenTiming? Timing { get; private set; }
 
     // Why there can be no lease; null if there can.
     public QuorumException? Refusal { get; private set; }

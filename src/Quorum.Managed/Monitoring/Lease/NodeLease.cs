@@ -101,7 +101,7 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
     }
 
     // isCurrent: the reading began after the newest notification.
-    public void CountersRead(TokenReading reading, bool isCurrent)
+    public void CountersRead(TotemTokenReading reading, bool isCurrent)
     {
         if (reading.IsUnavailable)
         {
@@ -144,4 +144,4 @@ internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
 // What an election needs to give its leader a longer lease than the monitor's. Length: of the monitor's lease.
 // ProvedAt: the start of the newest proof in a quorate and exclusive ring, however old; null if there is none.
 internal readonly record struct LeaseFacts(
-    TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside, TokenTiming Timing);
+    TimeSpan Length, Moment? ProvedAt, OutsideLeases? Outside, TotemTokenTiming Timing);

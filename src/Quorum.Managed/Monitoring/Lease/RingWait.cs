@@ -58,7 +58,7 @@ internal sealed class RingWait
     //
     // Only a counter that has grown is evidence. An operator can clear the statistics at any moment. That can hide a
     // gathering, but it cannot feign one.
-    public void CountersRead(TokenState counters, Moment readBy, bool isCurrent)
+    public void CountersRead(TotemTokenState counters, Moment readBy, bool isCurrent)
     {
         if (_ring is { } ring && isCurrent)
         {

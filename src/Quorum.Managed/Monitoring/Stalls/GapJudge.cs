@@ -25,9 +25,9 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         : options.RecoverySettleTime ?? TimeSpan.Zero;
 
     private readonly StallHistory _stalls = new(time);
-    private readonly LearningTime _learningTime = new(time);
+    private readonly StaleAnswerWindow _learningTime = new(time);
     private Moment? _answeredAt;
-    private TokenTiming? _timing;
+    private TotemTokenTiming? _timing;
 
     // Since when the record has been missing or unreadable; null while it can be read.
     private Moment? _unrecordedSince;
@@ -45,7 +45,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     private bool _isUndated;
 
     // The token's counters at the previous reading, and what all readings since the stall show of the ring.
-    private TokenState? _counters;
+    private TotemTokenState? _counters;
     private RingForming _ring = new();
 
     // Clearing the statistics can hide that a ring is being formed. By this time the daemon has finished that ring or
@@ -92,7 +92,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         }
     }
 
-    public void TimingRead(TokenTiming? timing)
+    public void TimingRead(TotemTokenTiming? timing)
     {
         _timing = timing;
         if (timing is { } read)
@@ -152,7 +152,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     // notification.
     // reportedAfter: the daemon reported the present ring after this time; null for a ring that it had before the
     // connection. counters: the token's counters, read before the question was sent.
-    public void Answered(bool confirmed, Moment? reportedAfter, StallReading? reading, TokenState? counters)
+    public void Answered(bool confirmed, Moment? reportedAfter, StallReading? reading, TotemTokenState? counters)
     {
         if (!IsPending)
         {
@@ -212,10 +212,10 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
 
     // A node that was excluded gets no new token in the ring that it still reports. But tokens that were sent to it
     // before wait in its sockets, and it takes them when it wakes up. So the counter must grow between two readings.
-    private static bool HasTokenCome(TokenState? earlier, TokenState? later) =>
+    private static bool HasTokenCome(TotemTokenState? earlier, TotemTokenState? later) =>
         earlier is { } before && later is { } after && after.IsSameRing(before) && after.Received > before.Received;
 
-    private void NoteCounters(TokenState? counters, Moment now)
+    private void NoteCounters(TotemTokenState? counters, Moment now)
     {
         _counters = counters;
         if (counters is { } read)

@@ -3,8 +3,8 @@ namespace Quorum.Managed;
 // Whether the daemon is forming a ring, as far as readings of its counters show that. It does no I/O and has no lock.
 internal sealed class RingForming
 {
-    private TokenState? _ring;
-    private TokenState _last;
+    private TotemTokenState? _ring;
+    private TotemTokenState _last;
 
     // The reading that showed the present ring may be inconsistent: its numbers are read one after the other, and the
     // ring may have been formed between two of them.
@@ -16,7 +16,7 @@ internal sealed class RingForming
     // The last reading shows that an operator has cleared the statistics. Earlier readings say nothing any more.
     public bool WasCleared { get; private set; }
 
-    public void Add(TokenState counters)
+    public void Add(TotemTokenState counters)
     {
         WasCleared = counters.Received < _last.Received
             || counters.GatherEntered < _last.GatherEntered

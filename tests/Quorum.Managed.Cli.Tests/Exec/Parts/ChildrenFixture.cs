@@ -63,7 +63,7 @@ public abstract class ChildrenFixture
     private protected static List<GuardMessage> Take(Channel channel)
     {
         List<GuardMessage> messages = [];
-        while (channel.Receive(out int copied) is { Word: not GuardWord.None } message)
+        while (channel.Receive(out int copied) is { Kind: not GuardMessageKind.None } message)
         {
             Libc.Close(copied);
             messages.Add(message);

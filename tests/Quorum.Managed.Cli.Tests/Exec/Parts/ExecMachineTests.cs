@@ -63,7 +63,7 @@ public sealed class ExecMachineTests : ChildrenFixture
         Create(Options);
         Script.Holds = true;
         GuardMessage start = Step().Single();
-        Assert.That((start.RunTime, start.Token), Is.EqualTo((Script.Time, Script.Token)));
+        Assert.That((start.Deadlines, start.Token), Is.EqualTo((Script.Time, Script.Token)));
         if (isStopping)
         {
             Say(GuardMessage.Ending(EndCause.LeftBehind));
@@ -72,7 +72,7 @@ public sealed class ExecMachineTests : ChildrenFixture
         foreach (int hours in (int[])[3, 1])
         {
             Script.Time = InHours(hours);
-            Assert.That(Step().Single().RunTime, Is.EqualTo(Script.Time));
+            Assert.That(Step().Single().Deadlines, Is.EqualTo(Script.Time));
         }
     }
 
@@ -87,7 +87,7 @@ public sealed class ExecMachineTests : ChildrenFixture
 
         Script.Holds = false;
         Script.Time = InHours(3);
-        Assert.That(WordsOfStep(), Is.EqualTo([GuardWord.Lose]));
+        Assert.That(WordsOfStep(), Is.EqualTo([GuardMessageKind.Lose]));
     }
 
     // The guard hangs, or a reload has shortened the lease.
@@ -96,7 +96,7 @@ public sealed class ExecMachineTests : ChildrenFixture
     {
         Run(Options);
         Script.Time = InHours(-1);
-        Assert.That(WordsOfStep(), Is.EqualTo([GuardWord.Lose]));
+        Assert.That(WordsOfStep(), Is.EqualTo([GuardMessageKind.Lose]));
     }
 
     [Test]
@@ -106,7 +106,7 @@ public sealed class ExecMachineTests : ChildrenFixture
         Lose();
         Script.DeadAt = InHours(1).DeadAt;
         Assert.That(
-            Step().Single(static message => message.Word == GuardWord.Renew).RunTime.DeadAt,
+            Step().Single(static message => message.Kind == GuardMessageKind.Renew).Deadlines.DeadAt,
             Is.EqualTo(Script.DeadAt));
     }
 
@@ -135,16 +135,16 @@ public sealed class ExecMachineTests : ChildrenFixture
         using SafeHandle group = JoinGroup();
         Create(Options with { Restart = true });
         Script.Holds = true;
-        Assert.That(WordsOfStep(), Is.EqualTo([GuardWord.Hold, GuardWord.Start]));
+        Assert.That(WordsOfStep(), Is.EqualTo([GuardMessageKind.Hold, GuardMessageKind.Start]));
         Lose();
         Say(GuardMessage.Gone(default));
-        Assert.That(WordsOfStep(), Is.EqualTo([GuardWord.Prepare]));
+        Assert.That(WordsOfStep(), Is.EqualTo([GuardMessageKind.Prepare]));
 
         Say(GuardMessage.Ready(pid: 0));
         Script.Holds = true;
-        GuardWord[] words = [];
+        GuardMessageKind[] words = [];
         Wait.Until(() => (words = WordsOfStep()).Length > 0, "the next start");
-        Assert.That(words, Is.EqualTo([GuardWord.Hold, GuardWord.Start]));
+        Assert.That(words, Is.EqualTo([GuardMessageKind.Hold, GuardMessageKind.Start]));
     }
 
     [Test]
@@ -152,7 +152,7 @@ public sealed class ExecMachineTests : ChildrenFixture
     {
         Run(Options);
         using SafeHandle group = JoinGroup();
-        Assert.That(WordsOfStep(), Does.Contain(GuardWord.Hold));
+        Assert.That(WordsOfStep(), Does.Contain(GuardMessageKind.Hold));
     }
 
     [Test]
@@ -185,7 +185,7 @@ public sealed class ExecMachineTests : ChildrenFixture
     {
         (Channel toGuard, _toExec) = Connect();
         GuardHandle guard = new(() => (SpawnSleeper(), toGuard), options, static _ => { });
-        _machine = new ExecMachine(Script, options, new StartState(0, 0, 0), guard, new Notices());
+        _machine = new ExecMachine(Script, options, new StartState(0, 0, 0), guard, new StderrWriter());
         _machine.Start();
         _ = Step();
         Say(GuardMessage.Ready(pid: 0));
@@ -195,7 +195,7 @@ public sealed class ExecMachineTests : ChildrenFixture
     {
         Create(options);
         Script.Holds = true;
-        Assert.That(WordsOfStep(), Is.EqualTo([GuardWord.Start]));
+        Assert.That(WordsOfStep(), Is.EqualTo([GuardMessageKind.Start]));
         Script.IsReleased = false;
     }
 
@@ -203,7 +203,7 @@ public sealed class ExecMachineTests : ChildrenFixture
     private void Lose()
     {
         Script.Holds = false;
-        Assert.That(WordsOfStep(), Does.Contain(GuardWord.Lose));
+        Assert.That(WordsOfStep(), Does.Contain(GuardMessageKind.Lose));
         Say(GuardMessage.Ending(EndCause.Asked));
     }
 
@@ -217,7 +217,7 @@ public sealed class ExecMachineTests : ChildrenFixture
         return Take(_toExec);
     }
 
-    private GuardWord[] WordsOfStep() => [.. Step().Select(static message => message.Word)];
+    private GuardMessageKind[] WordsOfStep() => [.. Step().Select(static message => message.Kind)];
 
     private sealed class ScriptedPermission : Permission
     {
@@ -225,7 +225,7 @@ public sealed class ExecMachineTests : ChildrenFixture
 
         public bool HasTime { get; set; } = true;
 
-        public RunTime Time { get; set; } = InHours(2);
+        public CommandDeadlines Time { get; set; } = InHours(2);
 
         public Moment? DeadAt { get; set; }
 
@@ -248,7 +248,7 @@ public sealed class ExecMachineTests : ChildrenFixture
 
         public override Moment ConfirmedAt => default;
 
-        public override RunTime RunTime => Time;
+        public override CommandDeadlines Deadlines => Time;
 
         public override Moment? Deadline => DeadAt;
 

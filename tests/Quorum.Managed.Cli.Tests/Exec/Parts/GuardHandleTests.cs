@@ -11,7 +11,7 @@ namespace Quorum.Managed.Cli.Tests;
 public sealed class GuardHandleTests : ChildrenFixture
 {
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(1.5);
-    private static readonly RunTime WithoutLease = new(RunTime.Never, RunTime.Never);
+    private static readonly CommandDeadlines WithoutLease = new(CommandDeadlines.Never, CommandDeadlines.Never);
 
     private GuardHandle _handle = null!;
     private Channel _toGuard = null!;
@@ -31,7 +31,7 @@ public sealed class GuardHandleTests : ChildrenFixture
     [Test]
     public void Command_dies_with_the_lease_if_the_guard_answers_and_then_hangs([Values] bool isRenewed)
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         _handle.Start(isRenewed ? InHours(2) : time, token: 0);
         if (isRenewed)
         {
@@ -95,7 +95,7 @@ public sealed class GuardHandleTests : ChildrenFixture
     [Test]
     public void Stopped_guard_is_continued_while_it_has_a_lease_to_keep_to()
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         _handle.Start(time, token: 0);
         _ = Libc.Kill(_guard, SignalNumber.Stop);
         Wait.Until(() => IsStopped(_guard), "a stopped guard");
@@ -106,21 +106,21 @@ public sealed class GuardHandleTests : ChildrenFixture
     [Test]
     public void Deadline_of_a_command_that_is_being_stopped_only_becomes_earlier()
     {
-        RunTime time = InHours(2);
+        CommandDeadlines time = InHours(2);
         Moment earlier = InHours(1).DeadAt;
         _handle.Start(time, token: 0);
         _handle.Renew(time);
         _ = Take(_toExec);
-        _handle.Shorten(RunTime.Never);
+        _handle.Shorten(CommandDeadlines.Never);
         _handle.Shorten(earlier);
         _handle.Shorten(time.DeadAt);
-        Assert.That(Take(_toExec).Select(static message => message.RunTime.DeadAt), Is.EqualTo([earlier]));
+        Assert.That(Take(_toExec).Select(static message => message.Deadlines.DeadAt), Is.EqualTo([earlier]));
     }
 
     [Test]
     public void Shorter_lease_reaches_a_guard_that_could_not_take_the_message_at_first()
     {
-        RunTime shorter = InHours(1);
+        CommandDeadlines shorter = InHours(1);
         _handle.Start(InHours(2), token: 0);
         while (_toGuard.Send(GuardMessage.Prepare()))
         {
@@ -130,7 +130,7 @@ public sealed class GuardHandleTests : ChildrenFixture
         _handle.Renew(shorter);
         _ = Take(_toExec);
         _handle.Renew(shorter);
-        Assert.That(Take(_toExec).Select(static message => message.RunTime), Is.EqualTo([shorter]));
+        Assert.That(Take(_toExec).Select(static message => message.Deadlines), Is.EqualTo([shorter]));
     }
 
     private void Answer()

@@ -28,7 +28,7 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Command_gets_sigterm_and_sigkill_at_the_last_times_that_exec_has_given([Values] Way way)
     {
-        RunTime time = InHours(2);
+        CommandDeadlines time = InHours(2);
         Start(Options, way switch
         {
             Way.Start => time,
@@ -52,7 +52,7 @@ public sealed class GuardTests : ChildrenFixture
             case Way.RunAfterSigkill:
                 _guard.Handle(GuardMessage.Lose());
                 PassTo(InHours(3).DeadAt);
-                ReapUntil(GuardWord.Gone);
+                ReapUntil(GuardMessageKind.Gone);
                 Run(time);
                 break;
             default:
@@ -69,7 +69,7 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Command_is_dead_in_time_if_a_reload_leaves_no_time_for_sigterm()
     {
-        RunTime time = InHours(2);
+        CommandDeadlines time = InHours(2);
         Start(Options, time);
         Moment deadAt = InHours(1).DeadAt;
         _guard.Handle(GuardMessage.Renew(time with { DeadAt = deadAt }));
@@ -97,7 +97,7 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Suspended_strict_command_is_dead_before_the_lease_ends()
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         Start(Options with { Strict = true }, time);
         _guard.Handle(GuardMessage.Suspend());
         AssertKilledAt(time.DeadAt);
@@ -148,7 +148,7 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Planned_stop_does_not_let_the_command_outlive_the_lease()
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         Start(Options, time);
         _guard.Handle(GuardMessage.Stop(SignalNumber.Interrupt, Reach.FirstProcess));
         PassTo(time.TermAt);
@@ -159,7 +159,7 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Death_of_exec_stops_the_command_as_a_loss_does()
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         Start(Options, time);
         _guard.OnExecGone();
         Assert.That(HasPending(Command, SignalNumber.Terminate));
@@ -181,25 +181,25 @@ public sealed class GuardTests : ChildrenFixture
     [Test]
     public void Others_learn_of_the_death_of_exec_only_when_the_last_process_has_ended()
     {
-        RunTime time = InHours(1);
+        CommandDeadlines time = InHours(1);
         Start(Options, time);
         _ = SpawnSleeper();
         (Channel others, Channel presence) = Connect();
         _guard.Hold(GiveAway(presence));
         _guard.OnExecGone();
         _ = Libc.Kill(Command, SignalNumber.Kill);
-        ReapUntil(GuardWord.Ended);
+        ReapUntil(GuardMessageKind.Ended);
         PassTo(time.DeadAt);
         _guard.OnTime(time.DeadAt + TimeSpan.FromHours(1));
-        Assert.That((others.Receive()?.Word, _guard.IsDone), Is.EqualTo((GuardWord.None, false)));
+        Assert.That((others.Receive()?.Kind, _guard.IsDone), Is.EqualTo((GuardMessageKind.None, false)));
 
-        ReapUntil(GuardWord.Gone);
+        ReapUntil(GuardMessageKind.Gone);
         Assert.That(others.Receive(), Is.Null, "the connection is closed");
     }
 
     private static unsafe CommandChild CreateChild() => new(plan: null);
 
-    private void Start(ExecOptions options, RunTime time)
+    private void Start(ExecOptions options, CommandDeadlines time)
     {
         (_exec, Channel own) = Connect();
         GuardOptions given = GuardOptions.Parse(GuardOptions.Of(options).Text);
@@ -208,7 +208,7 @@ public sealed class GuardTests : ChildrenFixture
     }
 
     // The guard would fork the command's process, which a process with many threads cannot do safely.
-    private void Run(RunTime time)
+    private void Run(CommandDeadlines time)
     {
         int command = Spawn("/usr/bin/env", "setsid", "sleep", "1000");
         Wait.Until(() => LeadsGroup(command), "the command's process group");
@@ -236,14 +236,14 @@ public sealed class GuardTests : ChildrenFixture
     private void EndCommand()
     {
         _ = Libc.Kill(Command, SignalNumber.Kill);
-        ReapUntil(GuardWord.Gone);
+        ReapUntil(GuardMessageKind.Gone);
     }
 
-    private void ReapUntil(GuardWord word) => Wait.Until(
+    private void ReapUntil(GuardMessageKind kind) => Wait.Until(
         () =>
         {
             _guard.Reap();
-            return Take(_exec).Exists(message => message.Word == word);
+            return Take(_exec).Exists(message => message.Kind == kind);
         },
-        $"the message {word}");
+        $"the message {kind}");
 }

@@ -34,7 +34,7 @@ public sealed class LeaderPermissionTests
         Moment end = End + TimeSpan.FromSeconds(secondsMoved);
         term.End = () => end;
         Permission.Read(Now);
-        Assert.That(Permission.RunTime, Is.EqualTo(new RunTime(end - KillTime - Grace, end - KillTime)));
+        Assert.That(Permission.Deadlines, Is.EqualTo(new CommandDeadlines(end - KillTime - Grace, end - KillTime)));
     }
 
     [Test]
@@ -89,7 +89,7 @@ public sealed class LeaderPermissionTests
     public void Command_of_a_leader_that_Pacemaker_names_is_stopped_if_exec_hangs()
     {
         _ = Lead(end: null);
-        Assert.That(Permission.RunTime.TermAt, Is.EqualTo(Now + Options.MaxStaleness));
+        Assert.That(Permission.Deadlines.TermAt, Is.EqualTo(Now + Options.MaxStaleness));
     }
 
     // Pacemaker waits for a leader that is suspended, and then has its node fenced.

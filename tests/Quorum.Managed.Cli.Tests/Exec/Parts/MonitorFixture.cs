@@ -15,8 +15,8 @@ public abstract class MonitorFixture
 
     private readonly FakeDaemon _daemon = new()
     {
-        Timing = new TokenTiming(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(3.6), TimeSpan.FromSeconds(0.7)),
-        Token = new TokenState(1000, 3, 3, 3),
+        Timing = new TotemTokenTiming(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(3.6), TimeSpan.FromSeconds(0.7)),
+        Token = new TotemTokenState(1000, 3, 3, 3),
     };
 
     private RingId _ring = new(new NodeId(1), 0xd);

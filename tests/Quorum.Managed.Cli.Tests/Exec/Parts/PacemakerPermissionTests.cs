@@ -6,9 +6,9 @@ namespace Quorum.Managed.Cli.Tests;
 /// <summary>When <c>exec --pacemaker</c> lets a command run without quorum, and when it does not.</summary>
 public sealed class PacemakerPermissionTests : MonitorFixture
 {
-    private static readonly PacemakerOrder InService = new() { IsAnswered = true, MayStart = true };
-    private static readonly PacemakerOrder InMaintenance = new() { IsAnswered = true, IsInMaintenance = true };
-    private static readonly PacemakerOrder InStandby = new() { IsAnswered = true, IsStandby = true };
+    private static readonly PacemakerDirective InService = new() { IsAnswered = true, MayStart = true };
+    private static readonly PacemakerDirective InMaintenance = new() { IsAnswered = true, IsInMaintenance = true };
+    private static readonly PacemakerDirective InStandby = new() { IsAnswered = true, IsStandby = true };
     private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(30);
 
     private readonly PacemakerWatch _pacemaker = new(new CorosyncConnectionOptions());
@@ -59,7 +59,7 @@ public sealed class PacemakerPermissionTests : MonitorFixture
         HangFor(ReturnTime - Instant);
         Read(InService);
         Assert.That(Permission.MayContinue);
-        Assert.That(Permission.RunTime.TermAt, Is.EqualTo(Time.Now() + Options.MaxStaleness), "if exec hangs");
+        Assert.That(Permission.Deadlines.TermAt, Is.EqualTo(Time.Now() + Options.MaxStaleness), "if exec hangs");
         HangFor(Instant);
         Read(InService);
         Assert.That(Permission.MayContinue, Is.False);
@@ -72,7 +72,7 @@ public sealed class PacemakerPermissionTests : MonitorFixture
         Read(InMaintenance);
         HangFor(Options.MaxStaleness / 2);
         Read(InService);
-        Assert.That(Permission.RunTime.TermAt, Is.EqualTo(askedAt + Options.MaxStaleness));
+        Assert.That(Permission.Deadlines.TermAt, Is.EqualTo(askedAt + Options.MaxStaleness));
         HangFor(Options.MaxStaleness);
         Read(InService);
         Assert.That(Permission.MayContinue, Is.False);
@@ -80,9 +80,9 @@ public sealed class PacemakerPermissionTests : MonitorFixture
 
     // The watch is never started, so it keeps the answer that the test gives it.
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_latest")]
-    private static extern ref PacemakerOrder LatestOf(PacemakerWatch watch);
+    private static extern ref PacemakerDirective LatestOf(PacemakerWatch watch);
 
-    private void Read(PacemakerOrder order)
+    private void Read(PacemakerDirective order)
     {
         LatestOf(_pacemaker) = order;
         Permission.Read(Time.Now());

@@ -15,7 +15,7 @@ public sealed class QuorumPermissionTests : MonitorFixture
         HangFor(Options.MaxStaleness / 2);
         permission.Read(Time.Now());
         Assert.That(permission.ConfirmedAt, Is.EqualTo(askedAt));
-        Assert.That(permission.RunTime.TermAt, Is.EqualTo(askedAt + Options.MaxStaleness));
+        Assert.That(permission.Deadlines.TermAt, Is.EqualTo(askedAt + Options.MaxStaleness));
 
         HangFor(Options.MaxStaleness);
         permission.Read(Time.Now());
@@ -51,7 +51,7 @@ public sealed class QuorumPermissionTests : MonitorFixture
     {
         using QuorumPermission permission = Start(isStrict: true);
         Moment end = Time.Now() + Monitor.LeaseRemaining!.Value;
-        Assert.That(permission.RunTime, Is.EqualTo(new RunTime(end - KillTime - Grace, end - KillTime)));
+        Assert.That(permission.Deadlines, Is.EqualTo(new CommandDeadlines(end - KillTime - Grace, end - KillTime)));
         Assert.That(permission.IsEnding(end - KillTime - Instant), Is.False);
         Assert.That(permission.IsEnding(end - KillTime));
     }

@@ -21,9 +21,9 @@ internal static class Usual
         NotEndedCode: ExitCodes.NotEnded);
 
     // SIGTERM is due after so many hours, and SIGKILL a minute later. The real clock never gets there in a test.
-    public static RunTime InHours(int hours)
+    public static CommandDeadlines InHours(int hours)
     {
         Moment termAt = Libc.Now + TimeSpan.FromHours(hours);
-        return new RunTime(termAt, termAt + TimeSpan.FromMinutes(1));
+        return new CommandDeadlines(termAt, termAt + TimeSpan.FromMinutes(1));
     }
 }

@@ -321,7 +321,7 @@ public sealed class LeaseDurationTests
     private static NeededDuration Needed(double tokenSeconds)
     {
         TimeSpan token = TimeSpan.FromSeconds(tokenSeconds);
-        return new(new TokenTiming(token, token * 1.2, token / 4.2), HasDevice: false);
+        return new(new TotemTokenTiming(token, token * 1.2, token / 4.2), HasDevice: false);
     }
 
     private void Join(int duration, params CpgMember[] listed)

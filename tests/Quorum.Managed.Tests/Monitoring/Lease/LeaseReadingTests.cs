@@ -56,7 +56,7 @@ public sealed class LeaseReadingTests
     public void Proof_renews_nothing_while_the_statistics_are_missing()
     {
         _lease.ConfigurationRead(Whole);
-        _lease.CountersRead(new TokenReading(null, IsUnavailable: true, _time.Now()), isCurrent: true);
+        _lease.CountersRead(new TotemTokenReading(null, IsUnavailable: true, _time.Now()), isCurrent: true);
         _lease.ProofRead(new ProofResult(new RingProof(Ring, _time.Now()), null));
 
         _lease.Renew(Ring.Sequence);
@@ -72,7 +72,7 @@ public sealed class LeaseReadingTests
         _lease.ProofRead(new ProofResult(new RingProof(Ring, _time.Now()), null));
         _lease.Renew(Ring.Sequence);
         _lease.ProofRead(new ProofResult(null, new IOException("broken")));
-        _lease.CountersRead(new TokenReading(null, IsUnavailable: true, _time.Now()), isCurrent: true);
+        _lease.CountersRead(new TotemTokenReading(null, IsUnavailable: true, _time.Now()), isCurrent: true);
 
         _lease.Connected();
         _lease.Renew(Ring.Sequence);
@@ -86,7 +86,7 @@ public sealed class LeaseReadingTests
     public void Daemon_is_asked_often_only_while_that_can_shorten_the_next_wait([Values] bool hasLeft)
     {
         _lease.ConfigurationRead(Whole);
-        _lease.CountersRead(new TokenReading(new(1, 1, 1, 1), false, _time.Now()), isCurrent: true);
+        _lease.CountersRead(new TotemTokenReading(new(1, 1, 1, 1), false, _time.Now()), isCurrent: true);
         _lease.ProofRead(new ProofResult(new RingProof(Ring, _time.Now()), null));
         TimeSpan usual = _lease.ProbeInterval.GetValueOrDefault();
         _time.Advance(TimeSpan.FromSeconds(1.5));
@@ -97,7 +97,7 @@ public sealed class LeaseReadingTests
 
         if (hasLeft)
         {
-            _lease.CountersRead(new TokenReading(new(1, 2, 1, 1), false, _time.Now()), isCurrent: true);
+            _lease.CountersRead(new TotemTokenReading(new(1, 2, 1, 1), false, _time.Now()), isCurrent: true);
         }
         else
         {

@@ -73,7 +73,7 @@ public sealed class LeaseRingTests
     public void Counters_that_were_read_before_a_ring_was_reported_do_not_shorten_the_wait_of_the_next()
     {
         LeaseScene scene = LeaseScene.Quorately();
-        (int before, TokenState old) = (scene.Evaluator.Notifications, scene.State);
+        (int before, TotemTokenState old) = (scene.Evaluator.Notifications, scene.State);
         scene.Gather();
         scene.Form();
         scene.IsSlow = true;
@@ -89,8 +89,8 @@ public sealed class LeaseRingTests
             scene.PassUntil(snapshot => snapshot.Members.Count == 2 && snapshot.IsQuorate),
             Is.EqualTo(LeaseScene.Consensus));
 
-        void Answer(int notifications, TokenState counters) => scene.Evaluator.Answered(
-            true, scene.Time.Now(), notifications, new TokenReading(counters, false, scene.Time.Now()));
+        void Answer(int notifications, TotemTokenState counters) => scene.Evaluator.Answered(
+            true, scene.Time.Now(), notifications, new TotemTokenReading(counters, false, scene.Time.Now()));
     }
 
     [Test]
@@ -139,7 +139,7 @@ public sealed class LeaseRingTests
     public void A_ring_that_cleared_statistics_have_hidden_does_not_shorten_the_wait_of_the_next()
     {
         LeaseScene scene = LeaseScene.Quorately();
-        scene.State = new TokenState(0, 0, 0, 0);
+        scene.State = new TotemTokenState(0, 0, 0, 0);
         scene.Pass(10_000);
         scene.Gather();
         scene.Pass(500, hasToken: false);
@@ -185,14 +185,14 @@ public sealed class LeaseRingTests
     public void Statistics_that_are_cleared_within_a_reading_do_not_show_that_the_ring_was_left([Range(0, 3)] int read)
     {
         LeaseScene scene = LeaseScene.Quorately();
-        scene.State = new TokenState(0, 1, 1, 1);
+        scene.State = new TotemTokenState(0, 1, 1, 1);
         scene.Pass(2000, hasToken: false);
-        scene.State = new TokenState(0, read > 1 ? 1UL : 0, read > 2 ? 1UL : 0, 0);
+        scene.State = new TotemTokenState(0, read > 1 ? 1UL : 0, read > 2 ? 1UL : 0, 0);
         scene.Look();
         scene.State = default;
         scene.IsSlow = true;
         scene.Pass(20_000);
-        scene.State = new TokenState(100, 2, 2, 2);
+        scene.State = new TotemTokenState(100, 2, 2, 2);
         scene.IsSlow = false;
         scene.Tell(LeaseScene.Nodes(1, 2), left: LeaseScene.Nodes(3));
         Assert.That(scene.PassUntil(snapshot => snapshot.Members.Count == 2), Is.EqualTo(LeaseScene.Consensus));

@@ -40,9 +40,9 @@ internal sealed class LeaseScene
 
     public QuorumEvaluator Evaluator { get; }
 
-    public TokenTiming? Timing { get; set; } = TimingOf(Token, Consensus, Retransmit);
+    public TotemTokenTiming? Timing { get; set; } = TimingOf(Token, Consensus, Retransmit);
 
-    public TokenState State { get; set; } = new(1000, 9, 8, 7);
+    public TotemTokenState State { get; set; } = new(1000, 9, 8, 7);
 
     public bool IsUnavailable { get; set; }
 
@@ -74,7 +74,7 @@ internal sealed class LeaseScene
     public static ConfiguredVotes VotesOf(params (uint Id, ulong Votes)[] nodes) =>
         new(nodes.ToDictionary(static node => new NodeId(node.Id), static node => node.Votes), false, 0, null, false);
 
-    public static TokenTiming TimingOf(int token, int consensus, int retransmit) => new(
+    public static TotemTokenTiming TimingOf(int token, int consensus, int retransmit) => new(
         TimeSpan.FromMilliseconds(token), TimeSpan.FromMilliseconds(consensus), TimeSpan.FromMilliseconds(retransmit));
 
     // A monitor that connects, and an idle ring until it says yes.
@@ -169,8 +169,8 @@ internal sealed class LeaseScene
             Evaluator.ConfigurationRead(new DaemonConfiguration(Timing, Votes, !plan.ReadConfiguration, Time.Now()));
         }
 
-        TokenState? state = IsUnavailable || IsSlow ? null : State;
-        TokenReading? reading = plan.ReadToken ? new(state, IsUnavailable, Time.Now()) : null;
+        TotemTokenState? state = IsUnavailable || IsSlow ? null : State;
+        TotemTokenReading? reading = plan.ReadToken ? new(state, IsUnavailable, Time.Now()) : null;
         Readings += plan.ReadToken ? 1 : 0;
         Evaluator.Answered(Quorate, Time.Now(), Evaluator.Notifications, reading);
         _sinceLook = 0;

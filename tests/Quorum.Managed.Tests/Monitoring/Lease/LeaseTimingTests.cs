@@ -114,7 +114,7 @@ public sealed class LeaseTimingTests
             Assert.That(scene.End - scene.Elapsed, Is.GreaterThan(Grace));
         }
 
-        static TokenTiming TimingOf(int token) => LeaseScene.TimingOf(token, token * 6 / 5, (int)(token / 4.2));
+        static TotemTokenTiming TimingOf(int token) => LeaseScene.TimingOf(token, token * 6 / 5, (int)(token / 4.2));
     }
 
     [Test]

@@ -150,7 +150,7 @@ public sealed class NodeLeaseTests
         for (int i = 0; i < 3; i++)
         {
             scene.Pass(5000);
-            scene.State = new TokenState(0, 0, 0, 0);
+            scene.State = new TotemTokenState(0, 0, 0, 0);
             for (int passed = 0; passed < 20_000; passed += 22)
             {
                 scene.Pass(22);
@@ -207,7 +207,7 @@ public sealed class NodeLeaseTests
         Assert.That(lease.IsRunning);
 
         lease.Connected();
-        lease.CountersRead(new TokenReading(new TokenState(1, 1, 1, 1), false, default), isCurrent: true);
+        lease.CountersRead(new TotemTokenReading(new TotemTokenState(1, 1, 1, 1), false, default), isCurrent: true);
         lease.Renew(9);
         Assert.That(lease.End, Is.Null);
     }
@@ -228,7 +228,7 @@ public sealed class NodeLeaseTests
     public void Proof_renews_nothing_once_the_daemon_hides_its_statistics()
     {
         NodeLease lease = ProvedLease(new SuspendableTimeProvider());
-        lease.CountersRead(new TokenReading(null, IsUnavailable: true, default), isCurrent: true);
+        lease.CountersRead(new TotemTokenReading(null, IsUnavailable: true, default), isCurrent: true);
         lease.Renew(9);
         Assert.That(lease.End, Is.Null);
     }
@@ -292,7 +292,7 @@ public sealed class NodeLeaseTests
     {
         NodeLease lease = new(TimeSpan.FromMilliseconds(LeaseScene.Margin), time);
         lease.ConfigurationRead(new DaemonConfiguration(LeaseScene.TimingOf(3000, 3600, 700), null));
-        lease.CountersRead(new TokenReading(new TokenState(1, 1, 1, 1), false, default), isCurrent: true);
+        lease.CountersRead(new TotemTokenReading(new TotemTokenState(1, 1, 1, 1), false, default), isCurrent: true);
         lease.ProofRead(new ProofResult(new RingProof(new RingId(new NodeId(1), 9), time.Now()), null));
         return lease;
     }

@@ -9,9 +9,9 @@ public sealed class RingWaitTests
     private static readonly NodeList Three = LeaseScene.Nodes(1, 2, 3);
     private static readonly NodeList Fourth = LeaseScene.Nodes(4);
     private static readonly ConfiguredVotes Votes = LeaseScene.VotesOf((1, 1), (2, 1), (3, 1), (4, 1), (5, 1));
-    private static readonly TokenState First = new(100, 9, 8, 7);
-    private static readonly TokenState Gathering = First with { GatherEntered = 10 };
-    private static readonly TokenState Next = new(110, 10, 9, 8);
+    private static readonly TotemTokenState First = new(100, 9, 8, 7);
+    private static readonly TotemTokenState Gathering = First with { GatherEntered = 10 };
+    private static readonly TotemTokenState Next = new(110, 10, 9, 8);
 
     private RingWait _wait = null!;
 
@@ -108,7 +108,7 @@ public sealed class RingWaitTests
     [Test]
     public void Each_count_of_entries_tells_rings_apart()
     {
-        TokenState[] others = [Gathering, First with { CommitEntered = 9 }, First with { OperationalEntered = 8 }];
+        TotemTokenState[] others = [Gathering, First with { CommitEntered = 9 }, First with { OperationalEntered = 8 }];
         Assert.That(others.Where(First.IsSameRing), Is.Empty);
         Assert.That(First.IsSameRing(First with { Received = 101 }));
     }

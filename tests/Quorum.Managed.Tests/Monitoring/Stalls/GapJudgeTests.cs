@@ -5,7 +5,7 @@ namespace Quorum.Managed.Tests;
 // The rules of the judge that GapTests cannot tell apart through the evaluator.
 public sealed class GapJudgeTests
 {
-    private static readonly TokenTiming Timing = LeaseScene.TimingOf(3000, 3600, 700);
+    private static readonly TotemTokenTiming Timing = LeaseScene.TimingOf(3000, 3600, 700);
 
     private SuspendableTimeProvider _time = null!;
     private ulong _tokens;
@@ -164,7 +164,8 @@ public sealed class GapJudgeTests
         List<bool> pending = [];
         foreach (ulong tokens in new ulong[] { 7, 7, 8 })
         {
-            judge.Answered(true, null, new StallReading(stall, false, _time.Now()), new TokenState(tokens, 1, 1, 1));
+            judge.Answered(
+                true, null, new StallReading(stall, false, _time.Now()), new TotemTokenState(tokens, 1, 1, 1));
             pending.Add(judge.IsPending);
         }
 
@@ -230,9 +231,9 @@ public sealed class GapJudgeTests
     {
         GapJudge judge = Connect(new());
         judge.Resumed(isUndated: false);
-        TokenState[] readings = [new(7, 1, 1, 1), new(7, 1, 1, 1), new(8, 2, 2, 2), new(9, 2, 2, 2)];
+        TotemTokenState[] readings = [new(7, 1, 1, 1), new(7, 1, 1, 1), new(8, 2, 2, 2), new(9, 2, 2, 2)];
         List<bool> pending = [];
-        foreach (TokenState counters in readings)
+        foreach (TotemTokenState counters in readings)
         {
             judge.Answered(true, _time.Now(), new StallReading(default(StallRecord), false, _time.Now()), counters);
             pending.Add(judge.IsPending);
@@ -312,7 +313,7 @@ public sealed class GapJudgeTests
         AnswerWithStall(judge, _time.GetUtcNow().AddSeconds(-ageOfStall));
         Assert.That(judge.IsPending, Is.EqualTo(counts));
 
-        void ReportFor(TokenTiming timing, int seconds)
+        void ReportFor(TotemTokenTiming timing, int seconds)
         {
             judge.TimingRead(timing);
             _time.Advance(TimeSpan.FromSeconds(seconds));
@@ -444,7 +445,7 @@ public sealed class GapJudgeTests
         void Read(string digits)
         {
             ulong[] counts = [.. digits.Select(static digit => (ulong)(digit - '0'))];
-            TokenState counters = new(counts[0], counts[1], counts[2], counts[3]);
+            TotemTokenState counters = new(counts[0], counts[1], counts[2], counts[3]);
             judge.Answered(true, null, new StallReading(default(StallRecord), false, _time.Now()), counters);
         }
     }
@@ -491,5 +492,8 @@ public sealed class GapJudgeTests
 
     // A yes, with an empty record and one more token.
     private void Answer(GapJudge judge) => judge.Answered(
-        true, null, new StallReading(default(StallRecord), false, _time.Now()), new TokenState(++_tokens, 1, 1, 1));
+        true,
+        null,
+        new StallReading(default(StallRecord), false, _time.Now()),
+        new TotemTokenState(++_tokens, 1, 1, 1));
 }

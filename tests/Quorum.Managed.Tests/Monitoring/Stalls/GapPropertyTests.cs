@@ -120,8 +120,8 @@ public sealed class GapPropertyTests
         {
             Moment sentAt = _time.Now();
             ProbePlan plan = _evaluator.Plan;
-            TokenReading? token = plan.ReadToken
-                ? new TokenReading(new TokenState(Received, 9, 8, 7), false, sentAt)
+            TotemTokenReading? token = plan.ReadToken
+                ? new TotemTokenReading(new TotemTokenState(Received, 9, 8, 7), false, sentAt)
                 : null;
             if (!plan.ReadStalls)
             {
@@ -130,7 +130,7 @@ public sealed class GapPropertyTests
             }
 
             _evaluator.ConfigurationRead(new DaemonConfiguration(
-                new TokenTiming(Ms(Token), Ms(Token * 1.2), default), null));
+                new TotemTokenTiming(Ms(Token), Ms(Token * 1.2), default), null));
             _time.Advance(GapJudge.RecordingTime + Ms(Late));
             _evaluator.Answered(
                 true, _time.Now(), _evaluator.Notifications, token, new StallReading(record, false, sentAt));

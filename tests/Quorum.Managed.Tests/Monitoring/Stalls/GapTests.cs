@@ -9,7 +9,7 @@ public sealed class GapTests
     private static readonly RingId Ring = new(new NodeId(1), 0xd);
     private static readonly RingId Next = new(new NodeId(1), 0x11);
     private static readonly NodeList All = NodeList.Create([new(1), new(2), new(3)]);
-    private static readonly TokenTiming Timing = new(
+    private static readonly TotemTokenTiming Timing = new(
         TimeSpan.FromMilliseconds(3650), TimeSpan.FromMilliseconds(4380), default);
 
     // Token and consensus time-outs and a second.
@@ -18,10 +18,10 @@ public sealed class GapTests
     private SleepyClock _time = null!;
     private QuorumEvaluator _evaluator = null!;
     private StallRecord? _stall;
-    private TokenTiming? _timing;
+    private TotemTokenTiming? _timing;
 
     // The daemon's counters, and by how much the token's grows from one question to the next.
-    private TokenState _counters;
+    private TotemTokenState _counters;
     private ulong _tokens;
 
     private QuorumSnapshot Now => _evaluator.Snapshot;
@@ -32,7 +32,7 @@ public sealed class GapTests
         _time = new SleepyClock();
         _stall = default(StallRecord);
         _timing = Timing;
-        _counters = new TokenState(1000, 9, 8, 7);
+        _counters = new TotemTokenState(1000, 9, 8, 7);
         _tokens = 1;
         _evaluator = new QuorumEvaluator(new(), _time);
         _evaluator.Started();
@@ -506,7 +506,8 @@ public sealed class GapTests
     private void Answer(Moment firstSentAt, Moment sentAt, int notifications)
     {
         _counters = _counters with { Received = _counters.Received + _tokens };
-        TokenReading? token = _evaluator.Plan.ReadToken ? new TokenReading(_counters, false, firstSentAt) : null;
+        TotemTokenReading? token =
+            _evaluator.Plan.ReadToken ? new TotemTokenReading(_counters, false, firstSentAt) : null;
         _evaluator.ConfigurationRead(new DaemonConfiguration(_timing, null));
         _evaluator.Answered(
             true, sentAt, notifications, token, new StallReading(_stall, IsMissing: _stall is null, firstSentAt));

@@ -139,7 +139,7 @@ public sealed class MonitorPauseTests
             core.ProofRead(new(new RingProof(Ring, _time.Now()), null));
         }
 
-        TokenReading counters = new(new TokenState(1, 1, 1, 1), false, _time.Now());
+        TotemTokenReading counters = new(new TotemTokenState(1, 1, 1, 1), false, _time.Now());
         _ = core.Answered(true, _time.Now(), core.Facts.Notifications, counters, null);
     }
 }

@@ -2,9 +2,9 @@ namespace Quorum.Managed.Tests;
 
 public sealed class RingFormingTests
 {
-    private static readonly TokenState First = new(100, 9, 8, 7);
-    private static readonly TokenState Gathering = First with { GatherEntered = 10 };
-    private static readonly TokenState NextRing = new(110, 10, 9, 8);
+    private static readonly TotemTokenState First = new(100, 9, 8, 7);
+    private static readonly TotemTokenState Gathering = First with { GatherEntered = 10 };
+    private static readonly TotemTokenState NextRing = new(110, 10, 9, 8);
 
     [Test]
     public void Ring_is_being_formed_from_a_gathering_until_the_next_ring()
@@ -13,8 +13,8 @@ public sealed class RingFormingTests
         List<bool> forming = [];
 
         // The reading that first shows a ring can be torn, so the one after it is the base.
-        TokenState torn = NextRing with { GatherEntered = 9 };
-        foreach (TokenState counters in new[] { First, First, Gathering, Gathering, torn })
+        TotemTokenState torn = NextRing with { GatherEntered = 9 };
+        foreach (TotemTokenState counters in new[] { First, First, Gathering, Gathering, torn })
         {
             ring.Add(counters);
             forming.Add(ring.IsForming);

@@ -4,7 +4,7 @@ namespace Quorum.Managed.Cli;
 
 // The answer to check --without. It cannot be made without saying what is known of the services. Notes: what Pacemaker
 // adds to the sentence about quorum. CountsServices: with --services, a service that has nowhere to go is a no.
-internal sealed record WithoutAnswer(
+internal sealed record CheckWithoutAnswer(
     QuorumForecast Quorum, IReadOnlyList<string> Notes, ServiceForecast Services, bool CountsServices)
 {
     public string Text => string.Join(' ', [Quorum.Text, .. Notes, .. ServiceNotes()]);

@@ -4,7 +4,7 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed.Cli;
 
 // check --without: may these nodes be taken down? lists: the nodes as the user has named them.
-internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] lists, bool countsServices)
+internal sealed class CheckWithoutQuestion(QuorumConnectionOptions options, string[] lists, bool countsServices)
 {
     private const string ThisNode = ".";
     private const string ById = "id:";
@@ -39,7 +39,7 @@ internal sealed class WithoutQuestion(QuorumConnectionOptions options, string[] 
 
         return report.With(pacemaker) with
         {
-            Without = new WithoutAnswer(judgement.Quorum, judgement.Notes, services, countsServices),
+            Without = new CheckWithoutAnswer(judgement.Quorum, judgement.Notes, services, countsServices),
         };
 
         async ValueTask<StatusReport> AskCorosyncAsync()

@@ -4,7 +4,7 @@ namespace Quorum.Managed.Cli;
 
 // Lines for the user on stderr. A thread of its own writes them: the output may block, or be gone, and exec must not
 // wait for it or end by it.
-internal sealed unsafe class Notices
+internal sealed unsafe class StderrWriter
 {
     private const int StandardError = 2;
 
@@ -21,7 +21,7 @@ internal sealed unsafe class Notices
     private bool _writing;
     private long _added;
 
-    public Notices() => new Thread(Write) { IsBackground = true, Name = "quorum notices" }.Start();
+    public StderrWriter() => new Thread(Write) { IsBackground = true, Name = "quorum notices" }.Start();
 
     // Whether everything is written, or its reader is late. What exec said before it starts the command comes before
     // the command's own output.

@@ -5,7 +5,7 @@ using System.Text;
 namespace Quorum.Managed.Gateway;
 
 // Reserves descriptors and loads code early, so that the gateway keeps running when the machine runs out of either.
-internal static class Resources
+internal static class StartupReserve
 {
     private const int Wanted = 8192;
 

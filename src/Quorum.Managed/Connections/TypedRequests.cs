@@ -5,7 +5,7 @@ namespace Quorum.Managed;
 
 // Typed requests on a transport's connection, for blocking calls and for code that connects to a service. They throw
 // the transport's IpcException, and the caller turns it into an exception with a meaning.
-internal static class Exchanges
+internal static class TypedRequests
 {
     public static ValueTask<IpcConnection> ConnectAsync(
         CorosyncConnectionOptions options, string service, Deadline deadline, CallMode mode) =>

@@ -16,7 +16,7 @@ internal enum StateFormat
 
 // One content of the state file. Immutable. The gateway sends it to the keeper as one line. End is the time at which a
 // "quorate" expires. WallEnd is the same time on the wall clock, for the file's readers. Other states do not expire.
-internal sealed record StateWord(Moment? End, DateTime WallEnd, string Content)
+internal sealed record StateFileContent(Moment? End, DateTime WallEnd, string Content)
 {
     // The number of bytes that a processor copies at once. Each field of the JSON has this width, so that a reader sees
     // a field's old or new value, but never a mixture.
@@ -26,10 +26,11 @@ internal sealed record StateWord(Moment? End, DateTime WallEnd, string Content)
     public static StateFormat FormatOf(string file) =>
         file.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? StateFormat.Json : StateFormat.Keepalived;
 
-    public static StateWord Not(StateFormat format, QuorumState state = QuorumState.Unknown, string? ringId = null) =>
+    public static StateFileContent Not(
+        StateFormat format, QuorumState state = QuorumState.Unknown, string? ringId = null) =>
         new(null, default, Text(format, state, "null", "null", ringId));
 
-    public static StateWord Quorate(StateFormat format, Moment end, DateTime wallEnd, string? ringId) => new(
+    public static StateFileContent Quorate(StateFormat format, Moment end, DateTime wallEnd, string? ringId) => new(
         end,
         wallEnd,
         Text(
@@ -61,11 +62,11 @@ internal sealed record StateWord(Moment? End, DateTime WallEnd, string Content)
     public string ToLine() =>
         string.Create(CultureInfo.InvariantCulture, $"{End?.Nanoseconds ?? 0} {WallEnd.Ticks} {Content}");
 
-    public static StateWord Parse(string line)
+    public static StateFileContent Parse(string line)
     {
         string[] parts = line.Split(' ', 3);
         return parts.Length == 3
-            ? new StateWord(
+            ? new StateFileContent(
                 long.Parse(parts[0], CultureInfo.InvariantCulture) is not 0 and var end ? Moment.At(end) : null,
                 new DateTime(long.Parse(parts[1], CultureInfo.InvariantCulture), DateTimeKind.Utc),
                 parts[2])

@@ -5,11 +5,11 @@ namespace Quorum.Managed.Hosting;
 
 // Starts and stops a monitor or an election with the host. It stops after all other services, because their work still
 // uses the monitor or election.
-internal abstract class WatcherService : IHostedLifecycleService
+internal abstract class LifetimeService : IHostedLifecycleService
 {
     private readonly IServiceProvider _services;
 
-    protected WatcherService(IServiceProvider services, object owner)
+    protected LifetimeService(IServiceProvider services, object owner)
     {
         _services = services;
         Owner = owner;

@@ -5,14 +5,14 @@ namespace Quorum.Managed.Cli;
 
 // A control group (cgroup v2) for the command, where this user may make one. The kernel ends all of its processes at
 // once, also those of another user.
-internal sealed unsafe class CommandGroup
+internal sealed unsafe class CommandCgroup
 {
     private const int WriteOnly = 1;
 
     private readonly string _path;
     private readonly int _kill;
 
-    private CommandGroup(string path, int processes, int kill)
+    private CommandCgroup(string path, int processes, int kill)
     {
         _path = path;
         Processes = processes;
@@ -23,7 +23,7 @@ internal sealed unsafe class CommandGroup
     public int Processes { get; }
 
     // Null where there is no such control group, or none with cgroup.kill (Linux 5.14).
-    public static CommandGroup? Create()
+    public static CommandCgroup? Create()
     {
         if (Own() is not { } own)
         {
@@ -42,7 +42,7 @@ internal sealed unsafe class CommandGroup
             Directory.CreateDirectory(path);
             int processes = Open(Path.Combine(path, "cgroup.procs"));
             int kill = Open(Path.Combine(path, "cgroup.kill"));
-            CommandGroup group = new(path, processes, kill);
+            CommandCgroup group = new(path, processes, kill);
             if (processes >= 0 && kill >= 0)
             {
                 return group;
