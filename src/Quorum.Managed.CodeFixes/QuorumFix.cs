@@ -13,8 +13,11 @@ public abstract class QuorumFix : CodeFixProvider
     /// <inheritdoc/>
     public sealed override ImmutableArray<string> FixableDiagnosticIds { get; }
 
-    /// <inheritdoc/>
-    public sealed override FixAllProvider GetFixAllProvider() => WellKnownFixAllProviders.BatchFixer;
+    /// <summary>
+    /// Returns null, so that no fix is applied in bulk. A fix can change what a working program does, and a plain
+    /// <c>dotnet format</c> would apply it without asking.
+    /// </summary>
+    public sealed override FixAllProvider? GetFixAllProvider() => null;
 
     private protected static async Task<SyntaxNode> RootAsync(CodeFixContext context) =>
         (await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false))!;

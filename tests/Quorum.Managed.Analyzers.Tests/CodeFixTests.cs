@@ -12,6 +12,20 @@ namespace Quorum.Managed.Analyzers.Tests;
 /// <summary>What an editor offers for each rule. What it makes has no warning, and compiles.</summary>
 public sealed class CodeFixTests
 {
+    private static IEnumerable<Type> Fixes => typeof(QuorumFix).Assembly.GetTypes()
+        .Where(static type => type.IsSubclassOf(typeof(CodeFixProvider)) && !type.IsAbstract);
+
+    // A plain "dotnet format" applies each fix that has a FixAllProvider, and nobody reviews a commit that formats.
+    [Test]
+    public void No_fix_can_be_applied_in_bulk()
+    {
+        Assert.That(Fixes, Is.Not.Empty);
+        Assert.That(
+            Fixes.Where(static type =>
+                ((CodeFixProvider)Activator.CreateInstance(type)!).GetFixAllProvider() is not null),
+            Is.Empty);
+    }
+
     [TestCase(
         "await monitor.RunWhileQuorateAsync(token => Work());",
         "await monitor.RunWhileQuorateAsync(token => Work(token));")]
@@ -87,7 +101,7 @@ public sealed class CodeFixTests
     public Task Connection_is_declared_with_using(string code, string? expected) =>
         CheckAsync(new NotDisposedAnalyzer(), new DisposeFix(), code, expected);
 
-    // A plain "dotnet format" applies the fix without asking, so it must not close a connection that is still in use.
+    // The fix must not close a connection that is still in use.
     [TestCase("ValueTask<bool> Ask() { var c = QuorumConnection.Connect(); return c.GetQuorateAsync(); }")]
     [TestCase("var c = QuorumConnection.Connect(); _ = c.GetQuorateAsync().AsTask();")]
     [TestCase("object Read() { var c = QuorumConnection.Connect(); return c.ReadNotificationsAsync(); }")]
