@@ -75,16 +75,9 @@ public sealed class PlainPackTests
         await PackageFeed.RunAsync("env", "-u", "CI", "-u", "QUORUM_CHECKS", $"{Clone}/deploy/pack.sh", folder, Id);
         Assert.That(FilesOf(Feed), Is.EquivalentTo(FilesOf(folder)).And.Some.Contains("analyzers/"));
 
-        static string[] FilesOf(string feed)
-        {
-            using ZipArchive package = ZipFile.OpenRead(Path.Combine(feed, $"{Id}.{Build.Version}.nupkg"));
-            // NuGet gives the file of these properties a random name.
-            return
-            [
-                .. package.Entries.Where(static entry => Path.GetExtension(entry.Name) is not (".psmdcp" or ".rels"))
-                    .Select(static entry => entry.FullName),
-            ];
-        }
+        // NuGet gives the file of these properties a random name.
+        static IEnumerable<string> FilesOf(string feed) => FilesIn(Path.Combine(feed, $"{Id}.{Build.Version}.nupkg"))
+            .Where(static file => Path.GetExtension(file) is not (".psmdcp" or ".rels"));
     }
 
     [Test]
@@ -104,15 +97,46 @@ public sealed class PlainPackTests
         Assert.That(await MeasureAsync(folder, "Fake"), Does.Contain("Quorum.Managed"));
     }
 
-    // As the CI of a user does whose solution has our projects from a submodule.
-    [Test]
-    public async Task Another_pack_of_the_sources_can_make_a_package_of_symbols()
+    [TestCase("Quorum.Managed.Protocol", "--include-symbols", 1)]
+    [TestCase("Libraries.slnf", "--include-symbols", 7)]
+    [TestCase("Libraries.slnf", "--include-source", 7)]
+    [TestCase("Packages.slnf", "--include-symbols", 9)]
+    public async Task Pack_that_asks_for_symbols_makes_packages_of_symbols(string source, string option, int count)
     {
-        string folder = Path.Combine(Root, "with-symbols");
+        string folder = Path.Combine(Root, source + option);
         await PackageFeed.RunAsync(
-            "env", "-u", "CI", "-u", "QUORUM_CHECKS",
-            "dotnet", "pack", $"{Clone}/src/Quorum.Managed.Protocol", "--include-symbols", "-o", folder);
-        Assert.That(Directory.GetFiles(folder, "*.snupkg"), Has.Length.EqualTo(1));
+            "env", "-u", "CI", "-u", "QUORUM_CHECKS", "dotnet", "pack", $"{Clone}/src/{source}", option, "-o", folder);
+        string[] packages = Directory.GetFiles(folder, "*.snupkg");
+        Assert.That(packages, Has.Length.EqualTo(count));
+        Assert.That(packages.Select(FilesIn), Has.All.Some.EndsWith(".pdb"));
+    }
+
+    // As the CI of a user does whose solution has our projects from a submodule. Some of them have no package.
+    [TestCase("plain", "")]
+    [TestCase("symbols", "--include-symbols")]
+    public async Task Solution_of_a_user_that_has_all_our_projects_can_be_packed(string name, string option)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(Root, "solution-" + name)).FullName;
+        await PackageFeed.RunAsync(
+            "env", "-C", folder, "-u", "CI", "-u", "QUORUM_CHECKS", "bash", "-ec",
+            $"""
+            dotnet new sln -n Mine
+            dotnet sln add "$0"/src/*/*.csproj
+            dotnet pack -o . {option}
+            """,
+            Clone);
+        Assert.That(
+            Directory.GetFiles(folder, "*.nupkg").Select(Path.GetFileName),
+            Is.EquivalentTo(PackageFeed.Ids.Select(static id => $"{id}.{Build.Version}.nupkg")));
+        Assert.That(
+            FilesIn(Path.Combine(folder, $"Quorum.Managed.{Build.Version}.nupkg")),
+            Does.Contain("README.md").And.Some.StartsWith("analyzers/"));
+    }
+
+    private static string[] FilesIn(string package)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(package);
+        return [.. archive.Entries.Select(static entry => entry.FullName)];
     }
 
     private static async Task WriteTestsAsync(string folder, string reference)
