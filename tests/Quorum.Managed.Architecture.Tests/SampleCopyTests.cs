@@ -230,12 +230,34 @@ public sealed class SampleCopyTests
     [TestCase("--info", 0, "BenchmarkDotNet")]
     [TestCase("--help", 0, "--filter")]
     [TestCase("--list nonsense", 1, "list")]
-    [TestCase("--job dry --envVars DOTNET_TieredPGO:0", 1, "--envVars does not reach")]
     public async Task Harness_that_measures_nothing_fails_only_for_wrong_options(string options, int code, string text)
     {
         CommandResult end = await PackageFeed.EndAsync(["dotnet", ProgramOf("Harness"), .. options.Split(' ')]);
         Assert.That(end.Output + end.Error, Does.Contain(text));
         Assert.That(end.ExitCode, Is.EqualTo(code));
+    }
+
+    // With "--list", a harness that fails to refuse does not start a profiler, which would hang.
+    [TestCase("--envVars DOTNET_TieredPGO:0", "--envVars")]
+    [TestCase("--profiler EP", "--profiler")]
+    [TestCase("--PROFILER=perf", "--profiler")]
+    [TestCase("-p EP", "--profiler")]
+    [TestCase("--disasm", "--disasm")]
+    [TestCase("-d", "--disasm")]
+    [TestCase("--disasmDepth 2", "--disasm")]
+    [TestCase("--disasmFilter *", "--disasm")]
+    [TestCase("--runtimes net8.0", "--runtimes")]
+    [TestCase("--coreRun /bin/true", "--coreRun")]
+    [TestCase("--cli /bin/true", "--cli")]
+    [TestCase("--clrVersion 4", "--clrVersion")]
+    [TestCase("--platform Arm64", "--platform")]
+    public async Task Harness_refuses_an_option_that_needs_another_process(string options, string named)
+    {
+        CommandResult end =
+            await PackageFeed.EndAsync(["dotnet", ProgramOf("Harness"), "--list", "flat", .. options.Split(' ')]);
+        Assert.That(end.Error.TrimEnd(), Does.Contain(named).And.Contain("in this process").And.Not.Contain("\n"));
+        Assert.That(end.Output, Is.Empty);
+        Assert.That(end.ExitCode, Is.EqualTo(1));
     }
 
     [Test]
