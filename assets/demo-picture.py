@@ -22,7 +22,7 @@ def run():
     """All that the demo writes to a terminal."""
     pid, terminal = pty.fork()
     if pid == 0:
-        os.environ["TERM"] = "xterm-256color"
+        os.environ.update(TERM="xterm-256color", LC_ALL="C.UTF-8")
         program = ROOT / "src/Quorum.Managed.Cli/bin/Release/net10.0/quorum.dll"
         os.execvp("dotnet", ["dotnet", str(program), "demo"])
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", LINES, COLUMNS, 0, 0))
@@ -81,5 +81,5 @@ def picture(frame):
 
 frames = [frame for frame in run().split("\x1b[H") if SAID in frame and "What node" not in frame]
 target = ROOT / "assets/demo.svg"
-target.write_text(picture(frames[-1]))
+target.write_text(picture(frames[-1]), encoding="utf-8")
 print(f"{target}: {target.stat().st_size} bytes")

@@ -7,6 +7,8 @@
 # its section to CHANGELOG.md, and lets the tests compare with the last release (FORMER in tests/harness.py). Keeps your
 # other changes, and commits nothing. If a version has begun and is not released, another VERSION takes its place.
 set -euo pipefail
+# In a Turkish locale, the range from a to z lacks the letter i.
+export LC_ALL=C
 fail() { echo "begin-version: $*" >&2; exit 1; }
 
 if [[ ${1-} == -h || ${1-} == --help ]]; then

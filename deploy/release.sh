@@ -22,6 +22,8 @@
 # The libraries must be built with the packages on record (src/*/packages.lock.json), except those whose version the .NET
 # SDK chooses. QUORUM_UNLOCKED=1 leaves out that check. The SDK must be new enough: deploy/check-runtime.sh.
 set -euo pipefail
+# The locale decides which letters a range has, and the order of the files in SHA256SUMS.
+export LC_ALL=C
 fail() { echo "release: $*" >&2; exit 1; }
 # On standard error, because the output of the second build is discarded.
 step() { printf 'release: [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*" >&2; }

@@ -24,7 +24,7 @@ def without_inherited(member, members):
 
 def packages_of(restored):
     """The assemblies of the packages that a project was compiled with."""
-    restored = json.loads(restored.read_text())
+    restored = json.loads(restored.read_text(encoding="utf-8"))
     for packages in restored["targets"].values():
         for package, assets in packages.items():
             for asset in assets.get("compile", {}) if assets["type"] == "package" else ():
@@ -37,7 +37,7 @@ def packages_of(restored):
 for assembly in map(pathlib.Path, sys.argv[2:]):
     for file in [*assembly.parent.glob("*.dll"), *packages_of(assembly.parents[3] / "obj/project.assets.json")]:
         shutil.copy(file, target)
-    documentation = assembly.with_suffix(".xml").read_text()
+    documentation = assembly.with_suffix(".xml").read_text(encoding="utf-8")
     members = dict(MEMBER.findall(documentation))
     text = MEMBER.sub(lambda member: without_inherited(member, members), documentation)
-    (target / assembly.with_suffix(".xml").name).write_text(text)
+    (target / assembly.with_suffix(".xml").name).write_text(text, encoding="utf-8")

@@ -97,6 +97,23 @@ public sealed partial class SourceTests
                 .SelectMany(static path => File.ReadLines(Path.Combine(Repository.Root, path))),
             Has.None.Match(@"nuget: *Quorum\.Managed|(add package|package add) Quorum\.Managed(?!.*--version)"));
 
+    // The user's locale decides what a range of letters contains: [a-z] lacks i in Turkish, and t to y in Estonian.
+    [Test]
+    public void Shell_scripts_with_a_range_of_letters_set_the_locale()
+    {
+        (string Path, string Text)[] scripts =
+        [
+            .. TrackedFiles().Select(static path => (path, text: File.ReadAllText(Path.Combine(Repository.Root, path))))
+                .Where(static file => Path.GetExtension(file.path) is ".sh" or ".bash" || Shell().IsMatch(file.text)),
+        ];
+        Assert.That(scripts, Is.Not.Empty);
+        Assert.That(
+            scripts.Where(static script => LetterRange().IsMatch(script.Text.Split("\nexport LC_ALL=C\n")[0]))
+                .Select(static script => script.Path),
+            Is.Empty,
+            "write 'export LC_ALL=C' before the range, or use a class such as [[:alpha:]]");
+    }
+
     private static string[] TrackedFiles()
     {
         bool isClone = Corosync.IsInstalled("git") && Path.Exists(Path.Combine(Repository.Root, ".git"));
@@ -109,6 +126,13 @@ public sealed partial class SourceTests
         Assert.That(files, Is.Not.Empty, "this is a checkout");
         return [.. files.Where(static path => File.Exists(Path.Combine(Repository.Root, path)))];
     }
+
+    [GeneratedRegex(@"\A#!.*sh\b")]
+    private static partial Regex Shell();
+
+    // In a line that is no comment.
+    [GeneratedRegex(@"^(?! *#).*\[[^\]\s]*(?:a-[fz]|A-[FZ])", RegexOptions.Multiline)]
+    private static partial Regex LetterRange();
 
     [GeneratedRegex(@"/Golden/[^/]+\.bin$|\.png$")]
     private static partial Regex BinaryData();

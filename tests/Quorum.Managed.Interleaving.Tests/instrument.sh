@@ -5,6 +5,8 @@
 #
 #   instrument.sh DIRECTORY [true]    with "true" it writes the mutants too; otherwise it only checks their text
 set -euo pipefail
+# In a Turkish locale, the range from a to z lacks the letter i.
+export LC_ALL=C
 target=${1%/} with_mutants=${2-}
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs

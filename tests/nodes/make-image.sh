@@ -6,6 +6,8 @@
 # The folder is /var/tmp/quorum-machines/RELEASE, about 800 MB. It is kept for the next run: remove it yourself, also to
 # get newer packages. Needs root, the network and mmdebstrap. QUORUM_DEBIAN_MIRROR names another mirror.
 set -euo pipefail
+# In a Turkish locale, the range from a to z lacks the letter i.
+export LC_ALL=C
 fail() { echo "make-image: $*" >&2; exit 1; }
 
 [[ ${1-} =~ ^[a-z]+$ ]] || fail "name a release of Debian, such as trixie"

@@ -14,4 +14,5 @@ for program in systemd-nspawn mmdebstrap rpmbuild python3 ip; do
         fail "$program is missing. Debian: apt-get install systemd-container mmdebstrap rpm python3 iproute2"
 done
 export RELEASE=$1
-exec python3 -B "$(dirname "$0")/runner.py" "${@:2}"
+# The pages that the cases read are in UTF-8, whatever the locale.
+exec python3 -B -X utf8 "$(dirname "$0")/runner.py" "${@:2}"

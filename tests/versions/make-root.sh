@@ -13,6 +13,8 @@
 # arm64 on another machine also needs qemu-user-static, and tells the kernel to run its programs by it
 # (/proc/sys/fs/binfmt_misc), which stays so until the machine starts again.
 set -euo pipefail
+# In a Turkish locale, the range from a to z lacks the letter i.
+export LC_ALL=C
 umask 022
 fail() { echo "make-root: $*" >&2; exit 1; }
 

@@ -7,6 +7,8 @@
 #   draw.sh --other SEED COUNT ...  changes other things: true, false, !, is, ??, ??=, |=, &=, Min, Max, Any, All
 #   draw.sh --unit DIRECTORY N...   runs the unit tests with each of these changes. 0 is no change
 set -euo pipefail
+# The results of the unit tests are read in English.
+export DOTNET_CLI_UI_LANGUAGE=en
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 simulation=tests/Quorum.Managed.Simulation.Tests
 program=$simulation/bin/Release/net10.0/Quorum.Managed.Simulation.Tests.dll

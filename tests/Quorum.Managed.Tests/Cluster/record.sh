@@ -2,6 +2,8 @@
 # Writes the files in Recordings: what cmap shows on node 1 of a real cluster, before and after reloads. Needs root,
 # corosync, corosync-qdevice and corosync-qnetd. The present files are of corosync 3.1.7.
 set -euo pipefail
+# In a Turkish locale, the range from a to z lacks the letter i.
+export LC_ALL=C
 here=$(cd "$(dirname "$0")" && pwd)
 cluster=$here/../../cluster
 CLUSTER_DIR=$(mktemp -d)/cluster
