@@ -97,7 +97,7 @@ public sealed partial class SourceTests
                 .SelectMany(static path => File.ReadLines(Path.Combine(Repository.Root, path))),
             Has.None.Match(@"nuget: *Quorum\.Managed|(add package|package add) Quorum\.Managed(?!.*--version)"));
 
-    // The user's locale decides what a range of letters contains: [a-z] lacks i in Turkish, and t to y in Estonian.
+    // The user's locale decides what a range of letters contains: in Turkish, [a-z] lacks the letter i.
     [Test]
     public void Shell_scripts_with_a_range_of_letters_set_the_locale()
     {
