@@ -8,9 +8,11 @@ namespace Quorum.Managed;
 /// <remarks>
 /// <para>All members are thread-safe.</para>
 /// <para>
-/// The code that creates the monitor also starts and disposes it, so this interface has no methods for that. A monitor
-/// that a .NET host creates starts with the host, or earlier if you call one of its asynchronous methods. If you create
-/// a <see cref="QuorumMonitor"/> yourself, you must call <see cref="QuorumMonitor.Start"/>.
+/// The code that creates the monitor also starts and disposes it, so this interface has no methods for that.
+/// </para>
+/// <para>
+/// A monitor that a .NET host creates starts with the host, or earlier if you call one of its asynchronous methods. If
+/// you create a <see cref="QuorumMonitor"/> yourself, you must call <see cref="QuorumMonitor.Start"/>.
 /// </para>
 /// </remarks>
 public interface IQuorumMonitor
@@ -93,9 +95,9 @@ public interface IQuorumMonitor
     /// <param name="quorumLost">Cancels the wait. Pass the cancellation token that your work was given.</param>
     /// <returns>A task that completes when the operation may begin.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The monitor is a <see cref="QuorumMonitor"/> that does not use <see cref="QuorumAssurance.Leased"/>, or
-    /// <paramref name="step"/> is too long for this cluster. It must be shorter than the time left on a lease just
-    /// before each renewal.
+    /// The monitor is a <see cref="QuorumMonitor"/> that does not use <see cref="QuorumAssurance.Leased"/>. Also thrown
+    /// if <paramref name="step"/> is too long for this cluster's leases. The operation must fit into the time that a
+    /// lease still has left when it is due for renewal.
     /// </exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="step"/> is negative.</exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>

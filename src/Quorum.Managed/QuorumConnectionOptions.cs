@@ -9,9 +9,9 @@ namespace Quorum.Managed;
 public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
 {
     /// <summary>
-    /// The version of the quorum service's interface to use, which corosync calls the model. It determines which
-    /// notifications the connection receives. Defaults to <see cref="QuorumModel.V1"/>, which requires corosync 3.1.0
-    /// or newer.
+    /// Which version of the quorum service's interface to use. corosync calls this version the model. It determines
+    /// which notifications the connection receives. Defaults to <see cref="QuorumModel.V1"/>, which requires corosync
+    /// 3.1.0 or newer.
     /// </summary>
     public QuorumModel Model { get; init; } = QuorumModel.V1;
 
@@ -22,18 +22,26 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The check reads the version from cmap, corosync's configuration service. If cmap cannot be reached, V1 is not
-    /// requested and connecting fails with <see cref="CorosyncError.NotSupported"/>. The same happens if corosync is
-    /// version 2.x, unless <see cref="FallBackToV0"/> allows the older interface.
+    /// Skip the check if corosync's configuration service (cmap) cannot be reached, or to save time. The check reads
+    /// the version from cmap, and takes about as long as making one connection.
     /// </para>
     /// <para>
-    /// Skip the check if cmap cannot be reached, or to save time. The check takes about as long as making one
-    /// connection, and your process runs it once for each corosync process. If your process cannot see corosync's
-    /// process, as in most containers, the check runs for every connection.
+    /// The check makes connecting fail with <see cref="CorosyncError.NotSupported"/> in two cases, without requesting
+    /// V1:
+    /// </para>
+    /// <list type="bullet">
+    /// <item><description>cmap cannot be reached.</description></item>
+    /// <item><description>
+    /// corosync is version 2.x, and <see cref="FallBackToV0"/> does not allow the older interface.
+    /// </description></item>
+    /// </list>
+    /// <para>
+    /// Normally, your process remembers the result until corosync restarts. In most containers, it cannot see
+    /// corosync's process, so it repeats the check for every connection.
     /// </para>
     /// <para>
-    /// The socket of corosync's quorum service is always named <c>quorum</c>. A server that listens under another name
-    /// is not corosync, so it is never checked.
+    /// The check is made only if the server's socket is named "quorum", as corosync's always is. A test server whose
+    /// socket has another name is not checked.
     /// </para>
     /// </remarks>
     public bool AssumeModelV1 { get; init; }
@@ -48,17 +56,22 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// This option has an effect only if <see cref="Model"/> is V1. To find out which model a connection uses, read
     /// <see cref="QuorumConnection.Model"/>.
     /// </para>
-    /// <para>
-    /// After a fallback, <see cref="QuorumCallbacks.QuorumChanged"/> is still called, unless <see cref="CallbacksV0"/>
-    /// is set. The ring id that it receives has the correct sequence number, but its node id is 0.
-    /// <see cref="QuorumCallbacks.NodeListChanged"/> is never called.
+    /// <para>After a fallback to V0, notifications differ as follows:</para>
+    /// <list type="bullet">
+    /// <item><description>
     /// <see cref="QuorumConnection.ReadNotificationsAsync"/> returns only <see cref="QuorumChangedV0"/> notifications,
     /// so your code must handle that type too.
-    /// </para>
+    /// </description></item>
+    /// <item><description>
+    /// <see cref="QuorumCallbacks.QuorumChanged"/> is still called, unless <see cref="CallbacksV0"/> is set. The ring
+    /// id that it receives has the correct sequence number, but its node id is 0.
+    /// </description></item>
+    /// <item><description><see cref="QuorumCallbacks.NodeListChanged"/> is never called.</description></item>
+    /// </list>
     /// <para>
-    /// The version is read from cmap, corosync's configuration service. If cmap cannot be reached, corosync 2.x cannot
-    /// be distinguished from newer versions. Connecting then fails regardless of this option, unless
-    /// <see cref="AssumeModelV1"/> is set.
+    /// If corosync's configuration service (cmap) cannot be reached, the library cannot tell corosync 2.x from newer
+    /// versions. Connecting then fails even with this option. To skip that version check, set
+    /// <see cref="AssumeModelV1"/>.
     /// </para>
     /// </remarks>
     public bool? FallBackToV0 { get; init; }

@@ -48,10 +48,19 @@ public sealed record QuorumEndpoint
     /// and then the socket files /run/quorum, /var/run/quorum and /tmp/quorum.
     /// </summary>
     /// <remarks>
-    /// Which of these addresses corosync uses depends on how libqb was built. At any address, the server is trusted
-    /// only if it runs as root, as this process's own user, or as one of the
-    /// <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>. There is one exception. If this process is in a
-    /// user namespace into which root is not mapped, every unmapped user counts as root at the abstract socket.
+    /// <para>Which of these addresses corosync uses depends on how its communication library, libqb, was built.</para>
+    /// <para>At any address, the server is trusted only if it runs as one of these users:</para>
+    /// <list type="bullet">
+    /// <item><description>root.</description></item>
+    /// <item><description>This process's own user.</description></item>
+    /// <item><description>
+    /// One of the <see cref="CorosyncConnectionOptions.AdditionalTrustedUids"/>.
+    /// </description></item>
+    /// </list>
+    /// <para>
+    /// In a user namespace that does not map root, root looks like any other unmapped user. At the abstract socket, a
+    /// process in such a namespace therefore trusts every unmapped user.
+    /// </para>
     /// </remarks>
     public static QuorumEndpoint Automatic { get; } = new("automatic",
     [
@@ -62,8 +71,8 @@ public sealed record QuorumEndpoint
     ]);
 
     /// <summary>
-    /// The endpoint as text, in the format that <see cref="Parse"/> accepts, for example <c>automatic</c> or
-    /// <c>abstract:quorum</c>.
+    /// The endpoint as text, in the format that <see cref="Parse"/> accepts, for example "automatic" or
+    /// "abstract:quorum".
     /// </summary>
     public string Name { get; }
 
@@ -92,8 +101,8 @@ public sealed record QuorumEndpoint
 
     /// <summary>Reads the endpoint from the environment variable QUORUM_ENDPOINT.</summary>
     /// <returns>
-    /// The endpoint in the variable, or <see cref="Automatic"/> if the variable is not set, is empty or contains
-    /// <c>default</c>. The result is never <see cref="Default"/>.
+    /// The endpoint in the variable, or <see cref="Automatic"/> if the variable is not set, is empty or has the value
+    /// "default". The result is never <see cref="Default"/>.
     /// </returns>
     /// <exception cref="FormatException">The variable does not contain a valid endpoint.</exception>
     public static QuorumEndpoint FromEnvironment()
@@ -119,8 +128,8 @@ public sealed record QuorumEndpoint
     /// QUORUM_ENDPOINT.
     /// </summary>
     /// <param name="text">
-    /// The text to convert, which is <c>default</c>, <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> or just
-    /// <c>/PATH</c>. Leading and trailing white space, including line breaks, is ignored.
+    /// The text to convert, which is "default", "automatic", "abstract:NAME", "unix:/PATH" or just "/PATH". Leading and
+    /// trailing white space, including line breaks, is ignored.
     /// </param>
     /// <returns>The endpoint.</returns>
     /// <exception cref="FormatException">The text is not a valid endpoint.</exception>
@@ -156,18 +165,24 @@ public sealed record QuorumEndpoint
     /// The name of the service, such as <c>quorum</c>, <c>votequorum</c>, <c>cmap</c>, <c>cfg</c> or <c>cpg</c>.
     /// </param>
     /// <returns>
-    /// The addresses of the service. For <c>quorum</c>, they are the same as <see cref="Addresses"/>.
+    /// The addresses of the service. For the service "quorum", they are the same as <see cref="Addresses"/>.
     /// </returns>
     /// <remarks>
     /// <para>
-    /// The address of any other service is derived from the address of the quorum service. If that address ends with
-    /// <c>quorum</c>, this ending is replaced with the service's name. For cmap, <c>/run/quorum</c> becomes
-    /// <c>/run/cmap</c>.
+    /// The address of any other service is derived from the address of the quorum service. For the service "cmap", for
+    /// example:
     /// </para>
-    /// <para>
-    /// Otherwise, a path gets the service's name as its file name, so <c>/run/test.sock</c> becomes <c>/run/cmap</c>.
-    /// An abstract name gets a hyphen and the service's name appended, so <c>test</c> becomes <c>test-cmap</c>.
-    /// </para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// If the address ends with "quorum", the service's name replaces that ending. "/run/quorum" becomes "/run/cmap".
+    /// </description></item>
+    /// <item><description>
+    /// In any other path, the service's name replaces the file name. "/run/test.sock" becomes "/run/cmap".
+    /// </description></item>
+    /// <item><description>
+    /// Any other abstract name gets a hyphen and the service's name appended. "test" becomes "test-cmap".
+    /// </description></item>
+    /// </list>
     /// </remarks>
     /// <exception cref="ArgumentException">The service's name is empty, or an address would be too long.</exception>
     /// <exception cref="FormatException">

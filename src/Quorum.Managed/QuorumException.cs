@@ -88,8 +88,8 @@ public sealed class QuorumConnectException : QuorumException
     /// <see langword="true"/> if corosync is not running at the moment.
     /// </summary>
     /// <remarks>
-    /// It is <see langword="false"/> if corosync answered, but uses the socket transport and runs in another network
-    /// namespace.
+    /// A corosync that communicates over sockets instead of shared memory must run in this process's network namespace.
+    /// If it answers from another namespace, the value is <see langword="false"/>.
     /// </remarks>
     public override bool IsTransient =>
         base.IsTransient
@@ -99,8 +99,8 @@ public sealed class QuorumConnectException : QuorumException
 }
 
 /// <summary>
-/// The exception that is thrown when corosync answers a request with an error. The connection remains usable, unless
-/// the request was to join or leave a group.
+/// The exception that is thrown when corosync answers a request with an error. The connection remains usable, except
+/// after a refused request to join or leave a process group.
 /// </summary>
 public sealed class QuorumRefusedException : QuorumException
 {

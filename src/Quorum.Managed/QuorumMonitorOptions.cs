@@ -8,11 +8,11 @@ public sealed record QuorumMonitorOptions
     internal static readonly TimeSpan DefaultMaxStaleness = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The name that identifies this monitor in metrics and traces. Defaults to <c>default</c>. Must not be empty.
+    /// The name that identifies this monitor in metrics and traces. Defaults to the name "default". Must not be empty.
     /// </summary>
     /// <remarks>
-    /// The name is the value of the attribute <c>quorum.monitor.name</c>. If several monitors in a process have the
-    /// same name, the attribute <c>quorum.monitor.instance</c> gives each of them a number.
+    /// In metrics and traces, the name appears as the attribute <c>quorum.monitor.name</c>. If several monitors in a
+    /// process have the same name, the attribute <c>quorum.monitor.instance</c> gives each of them a number.
     /// </remarks>
     public string Name { get; init; } = "default";
 
@@ -42,15 +42,21 @@ public sealed record QuorumMonitorOptions
     /// node has lost quorum. A smaller value is safer, but makes the state unknown more often on a busy machine.
     /// </para>
     /// <para>
-    /// Keep the value below twice corosync's totem token timeout (<c>totem.token</c>, by default 3 s, or 1 s before
-    /// corosync 3.1). If corosync hangs on this node, the state then becomes unknown before the other nodes can form a
-    /// quorate membership without this node.
+    /// Keep the value below twice corosync's totem token timeout (<c>totem.token</c>). A hang of corosync then makes
+    /// the state unknown before the other nodes can form a quorate membership without this node. That timeout defaults
+    /// to 3 s, or to 1 s before corosync 3.1.
     /// </para>
-    /// <para>
-    /// If the cluster has a quorum device, keep the value above the time that the device takes to vote. With two nodes
-    /// at corosync's default timing, use 5 s. See docs/monitor.md, "Quorum device", in the repository. Before corosync
-    /// 3.1, keep the value short instead, because the monitor cannot see that the vote is pending.
-    /// </para>
+    /// <para>With a quorum device, the right value depends on corosync's version:</para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// With corosync 3.1 or newer, choose a value longer than the device takes to vote. For two nodes with corosync's
+    /// default timeouts, use 5 s. See docs/monitor.md, "Quorum device", in the repository.
+    /// </description></item>
+    /// <item><description>
+    /// With an older corosync, keep the value short. The monitor cannot see that the device has yet to vote, and can
+    /// keep reporting quorum for this long.
+    /// </description></item>
+    /// </list>
     /// </remarks>
     public TimeSpan MaxStaleness { get; init; } = DefaultMaxStaleness;
 
@@ -60,9 +66,16 @@ public sealed record QuorumMonitorOptions
     /// <see cref="MaxStaleness"/>.
     /// </summary>
     /// <remarks>
-    /// The monitor may ask more often. With <see cref="QuorumAssurance.Live"/>, the interval is at most 500 ms, unless
-    /// <see cref="RecoverySettleTime"/> is set. It is also at most 500 ms while the monitor has a lease. A request
-    /// costs corosync only microseconds.
+    /// <para>
+    /// A request costs corosync only microseconds, and the monitor may ask more often than you specify. It asks at
+    /// least every 500 ms in these cases:
+    /// </para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// It uses <see cref="QuorumAssurance.Live"/>, and <see cref="RecoverySettleTime"/> is not set.
+    /// </description></item>
+    /// <item><description>It has a lease.</description></item>
+    /// </list>
     /// </remarks>
     public TimeSpan? ProbeInterval { get; init; }
 
@@ -90,31 +103,39 @@ public sealed record QuorumMonitorOptions
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A fixed time for which the monitor waits before it reports <see cref="QuorumState.Quorate"/> again, after it has
-    /// had no answer from corosync for longer than <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>,
-    /// which lets <see cref="Assurance"/> decide when corosync can be trusted again. Must be between zero and one hour.
+    /// A fixed time for which the monitor distrusts corosync's answers after corosync has been unresponsive. Defaults
+    /// to <see langword="null"/>, which lets <see cref="Assurance"/> decide when corosync can be trusted again. Must be
+    /// between zero and one hour.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// After corosync has hung or been paused, its answers can be outdated until it learns that the other nodes have
-    /// continued without it.
+    /// Normally leave this <see langword="null"/>. After a hang or a pause, corosync can report quorum although the
+    /// other nodes have continued without it. By default, the monitor handles that according to its assurance:
     /// </para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// <see cref="QuorumAssurance.Live"/> trusts corosync if corosync's statistics show no recent pause. Without
+    /// statistics, it waits for corosync's totem token timeout plus its consensus timeout plus 1 s. If it cannot read
+    /// those timeouts either, it waits for 30 s.
+    /// </description></item>
+    /// <item><description><see cref="QuorumAssurance.Leased"/> waits only for a lease.</description></item>
+    /// <item><description><see cref="QuorumAssurance.None"/> does not wait.</description></item>
+    /// </list>
     /// <para>
-    /// By default, a monitor with <see cref="QuorumAssurance.Live"/> trusts corosync if corosync's statistics show no
-    /// recent pause. If the statistics cannot be read, the monitor waits for the sum of corosync's totem token timeout
-    /// and consensus timeout, plus one second. If those timeouts cannot be read either, it waits for 30 s. With
-    /// <see cref="QuorumAssurance.None"/> the monitor does not wait by default, and with
-    /// <see cref="QuorumAssurance.Leased"/> it waits only for a lease.
+    /// If you set a value, a fixed wait replaces the check of the statistics. The wait applies when corosync answers
+    /// again after a silence longer than <see cref="MaxStaleness"/>. Until it ends, the monitor does not report
+    /// <see cref="QuorumState.Quorate"/>. Zero turns the wait off. A monitor that uses leases still needs a lease.
     /// </para>
-    /// <para>
-    /// If you set a value, the monitor no longer checks the statistics for pauses, and zero turns the wait off. With
-    /// <see cref="QuorumAssurance.Leased"/>, the monitor still needs a lease.
-    /// </para>
-    /// <para>
-    /// A value shorter than the sum of the two timeouts can make the monitor trust an outdated answer. With any value,
-    /// the monitor also overlooks a pause that ended while it was disconnected, because reconnecting, such as after a
-    /// restart of corosync, does not by itself start the wait.
-    /// </para>
+    /// <para>Setting a value has two risks:</para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// A value shorter than the two timeouts together can make the monitor trust an outdated answer.
+    /// </description></item>
+    /// <item><description>
+    /// The monitor overlooks a pause that ended while it was disconnected. Reconnecting alone, as after a restart of
+    /// corosync, does not start the wait.
+    /// </description></item>
+    /// </list>
     /// </remarks>
     public TimeSpan? RecoverySettleTime { get; init; }
 
@@ -176,11 +197,14 @@ public sealed record QuorumMonitorOptions
     /// <see langword="null"/>, which ignores these exceptions.
     /// </summary>
     /// <remarks>
-    /// <para>
-    /// It receives the exceptions thrown by <see cref="QuorumMonitor.Changed"/> handlers, by callbacks registered on
-    /// <see cref="QuorumMonitor.QuorumLost"/>, and by work that <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has
-    /// already cancelled.
-    /// </para>
+    /// <para>It receives the exceptions that are thrown by the following code:</para>
+    /// <list type="bullet">
+    /// <item><description>Handlers of <see cref="QuorumMonitor.Changed"/>.</description></item>
+    /// <item><description>Callbacks registered on <see cref="QuorumMonitor.QuorumLost"/>.</description></item>
+    /// <item><description>
+    /// Work that <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has already cancelled.
+    /// </description></item>
+    /// </list>
     /// <para>
     /// The callback must not throw. It runs on the thread pool, or on the thread that runs the cancellation token's
     /// callbacks.
@@ -244,21 +268,22 @@ public enum QuorumAssurance
     /// a pause.
     /// </summary>
     /// <remarks>
-    /// After a hang or a pause, corosync's answers can be outdated for as long as its totem token timeout and consensus
-    /// timeout together. The monitor waits in that case only if you set
-    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// After a hang or a pause, corosync can report quorum that this node has already lost. That can last for
+    /// corosync's totem token timeout plus its consensus timeout. To make the monitor wait before it trusts corosync
+    /// again, set <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
     /// </remarks>
     None = 0,
 
     /// <summary>
-    /// The monitor trusts corosync's answer once it has checked that the answer is not outdated because corosync
-    /// recently hung or was paused. This is the default.
+    /// The monitor trusts corosync's answer only after checking that no recent hang or pause of corosync has made it
+    /// outdated. This is the default.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The monitor checks corosync's statistics of its own pauses after connecting, and whenever answers resume after
-    /// an interruption. If the statistics cannot be read, or if you set
-    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/>, the monitor relies on waiting instead.
+    /// corosync keeps statistics of its own pauses. The monitor checks them after connecting, and whenever answers
+    /// resume after an interruption. If they cannot be read, the monitor instead lets some time pass before it trusts
+    /// corosync again. Setting <see cref="QuorumMonitorOptions.RecoverySettleTime"/> also replaces the check with a
+    /// wait.
     /// </para>
     /// <para>
     /// A node that is cut off from the others still reports <see cref="QuorumState.Quorate"/> until corosync notices
@@ -277,9 +302,12 @@ public enum QuorumAssurance
     /// nodes have leases at the same time only while each of them counts the other as a member.
     /// </para>
     /// <para>
-    /// The drawback is that when another node fails, this node reports <see cref="QuorumState.Unknown"/> for several
-    /// seconds, until it is clear which of the two was cut off. To renew the lease, the process also sends two short
-    /// messages through the cluster, every 1.3 s on three nodes at default timing.
+    /// The drawback is an interruption when another node fails. This node then reports
+    /// <see cref="QuorumState.Unknown"/> for several seconds, until it is clear which of the two was cut off.
+    /// </para>
+    /// <para>
+    /// To renew the lease, the process sends two short messages through the cluster. On three nodes with corosync's
+    /// default timeouts, it does so every 1.3 s.
     /// </para>
     /// </remarks>
     Leased = 2,

@@ -56,9 +56,9 @@ public enum QuorumUnknownReason
     /// a membership change.
     /// </para>
     /// <para>
-    /// The monitor also waits while corosync's answer may be outdated, which is possible after connecting and after a
-    /// time without answers. If it finds a cause, such as a pause of corosync, <see cref="QuorumSnapshot.Error"/>
-    /// describes it. See <see cref="QuorumMonitorOptions.Assurance"/>.
+    /// After connecting, or after a time without answers, the monitor also waits while corosync's answer may be
+    /// outdated. If it finds a cause, such as a pause of corosync, <see cref="QuorumSnapshot.Error"/> describes it. See
+    /// <see cref="QuorumMonitorOptions.Assurance"/>.
     /// </para>
     /// </remarks>
     Settling = 5,
@@ -83,8 +83,8 @@ public enum QuorumUnknownReason
     LeaseExpired = 8,
 
     /// <summary>
-    /// The monitor uses <see cref="QuorumAssurance.Leased"/>, but corosync's services, configuration or timeouts do not
-    /// allow a lease. <see cref="QuorumSnapshot.Error"/> explains why, and what to do.
+    /// The monitor needs a lease (<see cref="QuorumAssurance.Leased"/>), but corosync's services, configuration or
+    /// timeouts do not allow one. <see cref="QuorumSnapshot.Error"/> explains why, and what to do.
     /// </summary>
     LeaseUnavailable = 9,
 
@@ -96,8 +96,8 @@ public enum QuorumUnknownReason
     AwaitingDevice = 10,
 
     /// <summary>
-    /// corosync reports that this node is quorate, but the monitor cannot get a lease, because the current members lack
-    /// a majority of the votes configured in corosync.conf. Occurs only with <see cref="QuorumAssurance.Leased"/>.
+    /// corosync reports that this node is quorate, but the monitor cannot get a lease. The current members lack a
+    /// majority of the votes configured in corosync.conf. Occurs only with <see cref="QuorumAssurance.Leased"/>.
     /// </summary>
     /// <remarks>
     /// This happens, for example, in a two-node cluster that has lost a node. <see cref="QuorumSnapshot.Error"/> gives
@@ -116,21 +116,22 @@ public enum QuorumBasis
     None = 0,
 
     /// <summary>
-    /// The monitor has a lease. Its own messages have come back through the cluster, which shows that corosync's totem
-    /// token was still being passed from member to member.
+    /// The monitor has a lease. The messages that it sent through the cluster have come back, which shows that the
+    /// members could still reach each other.
     /// </summary>
     TokenCounter = 1,
 
     /// <summary>
-    /// The monitor could not check whether corosync had been paused, so it waited until corosync's totem token timeout
-    /// and consensus timeout had both passed. By then, a pause can no longer make corosync's answer outdated.
+    /// The monitor could not check whether corosync had been paused, so it waited instead. The wait covered corosync's
+    /// totem token timeout plus its consensus timeout. After that time, a pause can no longer make corosync's answer
+    /// outdated.
     /// </summary>
     Timing = 2,
 
     /// <summary>
     /// The monitor waited for a fixed time, in case a pause had made corosync's answer outdated. That time is
-    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/> if you set it, or 30 s if neither corosync's statistics
-    /// nor its timeouts could be read.
+    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/> if you set it. Otherwise, the monitor waited for 30 s,
+    /// because it could read neither corosync's statistics nor its timeouts.
     /// </summary>
     Fixed = 3,
 

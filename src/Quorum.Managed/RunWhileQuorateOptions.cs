@@ -11,9 +11,9 @@ public sealed record RunWhileQuorateOptions
     private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
 
     /// <summary>
-    /// The grace period, which is how long the work may take to stop after its cancellation token is cancelled.
-    /// Defaults to 10 s, or usually less with <see cref="Strict"/>. Must be between zero and one day, or
-    /// <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.
+    /// The grace period, which is how long your work may take to stop after its cancellation token is cancelled.
+    /// Defaults to 10 s. With <see cref="Strict"/>, the default is usually shorter. Must be between zero and one day,
+    /// or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -22,9 +22,14 @@ public sealed record RunWhileQuorateOptions
     /// process.
     /// </para>
     /// <para>
-    /// With <see cref="Strict"/>, the grace period cannot be infinite. It must be shorter than the time left on a lease
-    /// just before each renewal, which is 1.9 s on three nodes at default timing. If that limit is 10 s or less, the
-    /// default is half the limit, although this property still returns 10 s.
+    /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an
+    /// upper limit and cannot be infinite. On three nodes with corosync's default timeouts, it must be shorter than
+    /// 1.9 s.
+    /// </para>
+    /// <para>
+    /// If you leave this property unset with <see cref="Strict"/>, a grace period that fits is chosen for you. It is
+    /// 10 s if the limit allows that, and otherwise half the limit. Reading the property does not show the chosen
+    /// value, and still returns 10 s.
     /// </para>
     /// </remarks>
     public TimeSpan Grace
@@ -34,13 +39,13 @@ public sealed record RunWhileQuorateOptions
     }
 
     /// <summary>
-    /// How long this node must have been quorate without interruption before the work starts. Use it to keep the work
+    /// How long this node must have been quorate without interruption before your work starts. Use it to keep the work
     /// from starting when quorum returns only briefly. Defaults to zero. Must be between zero and one day.
     /// </summary>
     public TimeSpan SettleTime { get; init; }
 
     /// <summary>
-    /// Whether work that the monitor has cancelled starts again when quorum returns. Defaults to
+    /// Whether your work starts again when quorum returns, after the monitor has cancelled it. Defaults to
     /// <see langword="true"/>.
     /// </summary>
     /// <remarks>
@@ -49,15 +54,15 @@ public sealed record RunWhileQuorateOptions
     public bool Restart { get; init; } = true;
 
     /// <summary>
-    /// Whether the work is cancelled early enough to stop before this node's lease expires, and thus before the other
-    /// side of a network partition can get a lease. Requires a monitor with <see cref="QuorumAssurance.Leased"/>.
+    /// Whether your work is cancelled early enough to stop before this node's lease expires. It then stops before the
+    /// other side of a network partition can get a lease. Requires a monitor with <see cref="QuorumAssurance.Leased"/>.
     /// Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The work is cancelled as soon as the time left on the lease drops to <see cref="Grace"/>. The grace period must
-    /// therefore be finite, and shorter than the time left on a lease just before each renewal. That limit grows with
-    /// corosync's timeouts.
+    /// Your work is cancelled as soon as the time left on the lease drops to the grace period (<see cref="Grace"/>). A
+    /// lease is short, so the grace period has an upper limit and cannot be infinite. The limit grows with corosync's
+    /// timeouts.
     /// </para>
     /// <para>
     /// The default grace period is always short enough. If you set one that is too long,
@@ -65,8 +70,8 @@ public sealed record RunWhileQuorateOptions
     /// states the limit.
     /// </para>
     /// <para>
-    /// Do not give the process a CPU limit that its work can use up. The limit also throttles this library, so the work
-    /// could be cancelled too late.
+    /// Do not run the process under a CPU limit, such as a container's, that your work can reach. When the process
+    /// reaches the limit, this library is throttled too, and could cancel the work too late.
     /// </para>
     /// </remarks>
     public bool Strict { get; init; }

@@ -9,8 +9,9 @@ namespace Quorum.Managed;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A view has four parts, which come from corosync's quorum, votequorum, cmap and cfg services. The parts are read at
-/// slightly different times, so one part can show the cluster before a membership change and another part after it.
+/// A view has four parts, each from one of corosync's services: quorum, votequorum (votes), cmap (configuration) and
+/// cfg (network links). The parts are read at slightly different times, so one part can show the cluster before a
+/// membership change and another part after it.
 /// </para>
 /// <para>
 /// If a part cannot be read, its data is left out and is never replaced by older data. <see cref="Parts"/> gives the
@@ -139,9 +140,10 @@ public sealed record ClusterView
     /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <remarks>
-    /// If you pass a type derived from <see cref="CorosyncConnectionOptions"/>, its additional properties are ignored,
-    /// apart from <see cref="QuorumConnectionOptions.Model"/>, <see cref="QuorumConnectionOptions.FallBackToV0"/> and
-    /// <see cref="QuorumConnectionOptions.AssumeModelV1"/>, which apply to the quorum service.
+    /// If you pass a <see cref="QuorumConnectionOptions"/>, its <see cref="QuorumConnectionOptions.Model"/>,
+    /// <see cref="QuorumConnectionOptions.FallBackToV0"/> and <see cref="QuorumConnectionOptions.AssumeModelV1"/> apply
+    /// to the connection to the quorum service. All other properties that a derived type adds to
+    /// <see cref="CorosyncConnectionOptions"/> are ignored.
     /// </remarks>
     public static async ValueTask<ClusterView> ReadAsync(
         CorosyncConnectionOptions? options = null, CancellationToken cancellationToken = default)

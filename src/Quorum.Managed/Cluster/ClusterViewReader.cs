@@ -8,8 +8,8 @@ namespace Quorum.Managed;
 /// </summary>
 /// <remarks>
 /// <para>
-/// If a connection is lost, for example because corosync restarts, the read that discovers the loss lists that service
-/// in <see cref="ClusterView.Missing"/>. The next read reconnects.
+/// A connection can be lost, for example because corosync restarts. The read that discovers the loss lists the affected
+/// service in <see cref="ClusterView.Missing"/>, and the next read reconnects.
 /// </para>
 /// <para>
 /// This class is thread-safe. Concurrent reads run one after another. The reader has no thread of its own, and does
@@ -48,9 +48,10 @@ public sealed class ClusterViewReader : IAsyncDisposable
     /// </param>
     /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
     /// <remarks>
-    /// If you pass a type derived from <see cref="CorosyncConnectionOptions"/>, its additional properties are ignored,
-    /// apart from <see cref="QuorumConnectionOptions.Model"/>, <see cref="QuorumConnectionOptions.FallBackToV0"/> and
-    /// <see cref="QuorumConnectionOptions.AssumeModelV1"/>, which apply to the quorum service.
+    /// If you pass a <see cref="QuorumConnectionOptions"/>, its <see cref="QuorumConnectionOptions.Model"/>,
+    /// <see cref="QuorumConnectionOptions.FallBackToV0"/> and <see cref="QuorumConnectionOptions.AssumeModelV1"/> apply
+    /// to the connection to the quorum service. All other properties that a derived type adds to
+    /// <see cref="CorosyncConnectionOptions"/> are ignored.
     /// </remarks>
     public ClusterViewReader(CorosyncConnectionOptions? options = null, TimeProvider? clock = null)
     {

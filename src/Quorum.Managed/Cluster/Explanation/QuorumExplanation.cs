@@ -113,14 +113,18 @@ public sealed class QuorumExplanation
     /// is safe. This library never runs the command.
     /// </summary>
     /// <remarks>
+    /// <para>No command is suggested in these cases:</para>
+    /// <list type="bullet">
+    /// <item><description>The members are quorate.</description></item>
+    /// <item><description>No command would help.</description></item>
+    /// <item><description>
+    /// The cluster has a quorum device, whose vote the other side of a network partition may have.
+    /// </description></item>
+    /// </list>
     /// <para>
-    /// No command is suggested if the members are quorate or if no command would help. None is suggested in a cluster
-    /// with a quorum device either, because the other side of a network partition may have the device's vote.
-    /// </para>
-    /// <para>
-    /// If the view shows why this node cannot reach the others, such as a wrong address in its configuration, the
-    /// absent nodes are probably running. The advice then names that cause, says what to check, and warns against
-    /// forcing quorum.
+    /// Sometimes the view shows why this node cannot reach the others, such as a wrong address in its configuration. In
+    /// that case, the absent nodes are probably running. The advice then names that cause, says what to check, and
+    /// warns against forcing quorum.
     /// </para>
     /// </remarks>
     public string? Remedy { get; }
@@ -187,12 +191,12 @@ public sealed class QuorumForecast
     /// after another. It is <see langword="false"/> if the members would lose quorum, or have none now.
     /// </para>
     /// <para>
-    /// The value is also <see langword="null"/> if the members would stay quorate only because of an unsafe setting
-    /// that allows a split brain. <c>two_node: 1</c> in a cluster of two nodes does not count as such a setting.
+    /// If only an unsafe setting that allows a split brain would keep the members quorate, the value is
+    /// <see langword="null"/>. In a cluster of two nodes, <c>two_node: 1</c> does not count as unsafe.
     /// </para>
     /// <para>
-    /// A prediction that depends on the vote of a quorum device holds for nodes that are stopped, but not for a network
-    /// partition.
+    /// If the prediction depends on a quorum device's vote, it holds only for nodes that are stopped. It does not hold
+    /// for a network partition.
     /// </para>
     /// </remarks>
     public bool? StaysQuorate { get; }
