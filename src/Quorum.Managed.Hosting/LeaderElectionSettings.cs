@@ -27,19 +27,21 @@ public sealed class LeaderElectionSettings
     public LeaderSource Source { get; set; }
 
     /// <summary>
-    /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting a value also
-    /// makes the processes elect the leader, even if Pacemaker is running. Defaults to <see langword="null"/>, which
-    /// uses corosync's consensus timeout (4.4 s on three nodes at default timing), up to a limit of 5 s. A value that
-    /// you set must be greater than zero and at most ten minutes.
+    /// How long an elected leader remains the leader while it hears nothing from the cluster. Must be greater than zero
+    /// and at most ten minutes, or <see langword="null"/>. Defaults to <see langword="null"/>, which uses corosync's
+    /// consensus timeout, but at most 5 s. That timeout is 4.4 s on three nodes at default timing.
     /// </summary>
     /// <remarks>
+    /// <para>
+    /// Setting any value makes the processes elect the leader, even if Pacemaker is running. So the value must be
+    /// <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>.
+    /// </para>
     /// <para>
     /// Set or change the value only while all nodes are members of the cluster. Otherwise two processes can lead at the
     /// same time. Use the same value in all processes.
     /// </para>
     /// <para>
-    /// The value must be <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>. For
-    /// help with choosing a value, see <see cref="LeaderElectionOptions.LeaseDuration"/>.
+    /// For help with choosing a value, see <see cref="LeaderElectionOptions.LeaseDuration"/>.
     /// </para>
     /// </remarks>
     public TimeSpan? LeaseDuration { get; set; }
@@ -53,8 +55,9 @@ public sealed class LeaderElectionSettings
     public string? Value { get; set; }
 
     /// <summary>
-    /// The address at which corosync listens on this machine. Defaults to <c>"default"</c>, which uses the environment
-    /// variable <c>QUORUM_ENDPOINT</c> if it is set, and otherwise finds corosync automatically.
+    /// The address at which corosync listens on this machine. Defaults to the text <c>"default"</c>. With that value,
+    /// the address comes from the environment variable <c>QUORUM_ENDPOINT</c>. If the variable is not set, corosync is
+    /// found automatically.
     /// </summary>
     /// <remarks>
     /// The other valid forms are <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> and <c>/PATH</c>. See
@@ -85,17 +88,24 @@ public sealed class LeaderElectionSettings
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
     /// <summary>
-    /// How long the library waits before it ends the process, if a background service's work keeps running after
-    /// leadership is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>
-    /// (<c>never</c> in configuration).
+    /// How long the library waits before it ends the process, when a background service's work fails to stop after
+    /// leadership is lost. Defaults to 1 s. Must be between zero and one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/>. For an infinite delay, write <c>"never"</c> as the value in a
+    /// configuration file.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The delay begins when the work has not stopped within <see cref="RunWhileLeaderOptions.Grace"/>, and leadership
-    /// is lost or about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c> has
-    /// passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
-    /// process with exit code 1. It does not do so while a debugger is attached, or in tests that use a fake election
-    /// or an in-process simulator.
+    /// Cancelled work first gets its grace period (<see cref="RunWhileLeaderOptions.Grace"/>) to stop. If it keeps
+    /// running, this delay begins, and the host shuts down. If the work is still running after the delay, the library
+    /// ends the process with exit code 1.
+    /// </para>
+    /// <para>
+    /// During a planned stop, the work can get more time. The delay begins only when leadership is lost or about to
+    /// end, or when the host's <c>ShutdownTimeout</c> has passed.
+    /// </para>
+    /// <para>
+    /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake
+    /// election or an in-process simulator.
     /// </para>
     /// <para>
     /// With an infinite delay, the library only stops the host. Until the process exits, an elected leader's work can

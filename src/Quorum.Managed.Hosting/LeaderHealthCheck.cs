@@ -79,8 +79,8 @@ public static class LeaderHealthChecksBuilderExtensions
     /// </summary>
     /// <remarks>
     /// During a failover, there is no leader for several seconds. So use this check for alerts, and not to restart a
-    /// process. If Pacemaker chooses the leader, the chosen node can count as the leader even if no process there runs
-    /// the leader's work.
+    /// process. With Pacemaker, the check can be healthy although no process runs the leader's work, because the chosen
+    /// node counts as the leader.
     /// </remarks>
     /// <param name="builder">The builder to add the health check to.</param>
     /// <param name="election">The name of the election.</param>

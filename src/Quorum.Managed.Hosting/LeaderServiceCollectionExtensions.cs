@@ -24,7 +24,7 @@ public static class LeaderServiceCollectionExtensions
     /// </para>
     /// <para>
     /// If you register several elections, inject each one by its name, as in
-    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. A service that specifies no key gets the election
+    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. Without that attribute, a service gets the election
     /// that was registered first, and a warning is logged.
     /// </para>
     /// </remarks>

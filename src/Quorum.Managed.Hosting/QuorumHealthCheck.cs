@@ -16,16 +16,15 @@ namespace Quorum.Managed.Hosting;
 /// <item><description><c>since</c> is the time at which the state last changed.</description></item>
 /// <item><description><c>reason</c> explains why the state is unknown.</description></item>
 /// <item><description>
-/// <c>basis</c> names the evidence on which the monitor trusts corosync's answer, while the node is quorate. See
-/// <see cref="QuorumBasis"/>.
+/// <c>basis</c> tells why the monitor trusts corosync's answer that the node is quorate. See <see cref="QuorumBasis"/>.
 /// </description></item>
 /// <item><description><c>members</c> lists the node ids of the last known membership.</description></item>
 /// <item><description>
 /// <c>ringId</c> is the ring id of that membership, and <c>ringSequence</c> is its sequence number.
 /// </description></item>
 /// <item><description>
-/// <c>changing</c> is <see langword="true"/> if corosync has a newer membership or answer that the result does not show
-/// yet.
+/// <c>changing</c> is <see langword="true"/> while a change is in progress. corosync then has a newer membership or
+/// quorum state than this result shows.
 /// </description></item>
 /// <item><description>
 /// <c>ageSeconds</c> is the number of seconds since corosync last confirmed the state.

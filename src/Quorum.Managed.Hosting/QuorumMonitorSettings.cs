@@ -23,15 +23,16 @@ public sealed class QuorumMonitorSettings
     private static readonly QuorumMonitorOptions Defaults = new();
 
     /// <summary>
-    /// The name that identifies this monitor in metrics and traces. Defaults to <c>"default"</c>, or to the service key
-    /// if the monitor is registered with a key. Must not be empty.
+    /// The name that identifies this monitor in metrics and traces. Defaults to the name <c>"default"</c>. A monitor
+    /// that is added with <c>AddKeyedQuorumMonitor</c> is named after its service key instead. Must not be empty.
     /// </summary>
     /// <remarks>For details, see <see cref="QuorumMonitorOptions.Name"/>.</remarks>
     public string Name { get; set; } = Defaults.Name;
 
     /// <summary>
-    /// The address at which corosync listens on this machine. Defaults to <c>"default"</c>, which uses the environment
-    /// variable <c>QUORUM_ENDPOINT</c> if it is set, and otherwise finds corosync automatically.
+    /// The address at which corosync listens on this machine. Defaults to the text <c>"default"</c>. With that value,
+    /// the address comes from the environment variable <c>QUORUM_ENDPOINT</c>. If the variable is not set, corosync is
+    /// found automatically.
     /// </summary>
     /// <remarks>
     /// The other valid forms are <c>automatic</c>, <c>abstract:NAME</c>, <c>unix:/PATH</c> and <c>/PATH</c>. See
@@ -80,16 +81,17 @@ public sealed class QuorumMonitorSettings
     public QuorumModel Model { get; set; } = Defaults.Connection.Model;
 
     /// <summary>
-    /// Whether the monitor uses the older quorum API (model V0) if corosync does not support model V1, as is the case
-    /// before corosync 3.1.0. Defaults to <see langword="null"/>, which has the same effect as <see langword="true"/>.
+    /// Whether the monitor falls back to the older quorum API (V0) if corosync does not support the newer one (V1). V1
+    /// requires corosync 3.1.0 or newer. Defaults to <see langword="null"/>, which has the same effect as
+    /// <see langword="true"/>.
     /// </summary>
     /// <remarks>For details, see <see cref="QuorumConnectionOptions.FallBackToV0"/>.</remarks>
     public bool? FallBackToV0 { get; set; } = Defaults.Connection.FallBackToV0;
 
     /// <summary>
-    /// Whether to skip the check of corosync's version that is made before the newer quorum API (model V1) is
-    /// requested. Set it to <see langword="true"/> only if you are sure that you run corosync 3 or newer, because the
-    /// request can crash corosync 2.x. Defaults to <see langword="false"/>.
+    /// Whether the monitor requests the newer quorum API (V1) without first checking corosync's version. That request
+    /// can crash corosync 2.x. So set this to <see langword="true"/> only if you are sure that you run corosync 3 or
+    /// newer. Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
     /// The check needs corosync's configuration service, cmap. Skipping the check lets the monitor connect even if cmap
@@ -113,8 +115,8 @@ public sealed class QuorumMonitorSettings
     /// <see cref="MaxStaleness"/>.
     /// </summary>
     /// <remarks>
-    /// With <see cref="QuorumAssurance.Live"/>, the interval is at most 500 ms, unless <see cref="RecoverySettleTime"/>
-    /// is set. See also <see cref="QuorumMonitorOptions.ProbeInterval"/>.
+    /// With <see cref="QuorumAssurance.Live"/>, the monitor asks at least every 500 ms. Setting
+    /// <see cref="RecoverySettleTime"/> removes that limit. See also <see cref="QuorumMonitorOptions.ProbeInterval"/>.
     /// </remarks>
     public TimeSpan? ProbeInterval { get; set; }
 
@@ -138,14 +140,20 @@ public sealed class QuorumMonitorSettings
     public TimeSpan LeaseMargin { get; set; } = Defaults.LeaseMargin;
 
     /// <summary>
-    /// How long the monitor waits before it reports quorum again, after corosync has not answered for longer than
-    /// <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>, which lets the monitor decide when corosync can
-    /// be trusted again. Must be between zero and one hour.
+    /// How long the monitor waits before it reports quorum again after corosync has hung. A hang means that corosync
+    /// has not answered for longer than <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>, which lets the
+    /// monitor decide when corosync can be trusted again. Must be between zero and one hour.
     /// </summary>
     /// <remarks>
-    /// After corosync has hung, its answers can be out of date for a while. If you set a value, the monitor relies on
-    /// that wait instead of checking whether corosync has hung. So a value that is too short can make it report quorum
-    /// wrongly. For details, see <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// <para>
+    /// After corosync has hung, its answers can be out of date for a while. With the default settings, the monitor
+    /// guards against this by looking for recent pauses in corosync's statistics.
+    /// </para>
+    /// <para>
+    /// If you set a value, the monitor no longer looks for pauses, and relies on the fixed wait instead. A value that
+    /// is too short can therefore make it report quorum wrongly. For details, see
+    /// <see cref="QuorumMonitorOptions.RecoverySettleTime"/>.
+    /// </para>
     /// </remarks>
     public TimeSpan? RecoverySettleTime { get; set; } = Defaults.RecoverySettleTime;
 
@@ -185,17 +193,23 @@ public sealed class QuorumMonitorSettings
     public HealthStatus InquorateHealth { get; set; } = HealthStatus.Unhealthy;
 
     /// <summary>
-    /// How long the library waits before it ends the process, if a background service's work keeps running after quorum
-    /// is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>
-    /// (<c>never</c> in configuration).
+    /// How long the library waits before it ends the process, when a background service's work fails to stop after
+    /// quorum is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>.
+    /// For an infinite delay, write <c>"never"</c> as the value in a configuration file.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The delay begins when the work has not stopped within <see cref="RunWhileQuorateOptions.Grace"/>, and quorum is
-    /// lost or the lease is about to end. During a planned stop, it also begins when the host's <c>ShutdownTimeout</c>
-    /// has passed. The host shuts down during the delay. If the work is still running afterwards, the library ends the
-    /// process with exit code 1. It does not do so while a debugger is attached, or in tests that use a fake monitor or
-    /// an in-process simulator.
+    /// Cancelled work first gets its grace period (<see cref="RunWhileQuorateOptions.Grace"/>) to stop. If it keeps
+    /// running, this delay begins, and the host shuts down. If the work is still running after the delay, the library
+    /// ends the process with exit code 1.
+    /// </para>
+    /// <para>
+    /// During a planned stop, the work can get more time. The delay begins only when quorum is lost, when the lease is
+    /// about to end, or when the host's <c>ShutdownTimeout</c> has passed.
+    /// </para>
+    /// <para>
+    /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake
+    /// monitor or an in-process simulator.
     /// </para>
     /// <para>
     /// With an infinite delay, the library only stops the host. Until the process exits, the work can then keep running

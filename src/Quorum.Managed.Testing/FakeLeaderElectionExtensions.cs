@@ -11,8 +11,8 @@ public static class FakeLeaderElectionExtensions
     /// </summary>
     /// <param name="election">The fake election.</param>
     /// <param name="time">
-    /// The time that the leader always has left until you call <see cref="FakeLeaderElection.CutOff"/>, measured by the
-    /// fake's clock.
+    /// How far ahead leadership is guaranteed, measured by the fake's clock. This time begins to run out only when you
+    /// call <see cref="FakeLeaderElection.CutOff"/>.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="time"/> is zero or negative.</exception>
     public static void Lead(this FakeLeaderElection election, TimeSpan time)

@@ -24,9 +24,9 @@ namespace Quorum.Managed.Testing;
 /// </para>
 /// <para>
 /// cmap provides the cluster's name, nodes, members, votes and totem timeouts. Its statistics show the links, the times
-/// when corosync was paused, and a counter of totem tokens. That counter grows with
-/// <see cref="QuorumSimulatorOptions.TimeProvider"/> while the node is up and is neither frozen nor hung. The only keys
-/// that clients can write are <c>stats.clear.*</c>.
+/// when corosync was paused, and a counter of totem tokens. That counter follows the clock in
+/// <see cref="QuorumSimulatorOptions.TimeProvider"/>. It stands still while the node is down, frozen or hung. The only
+/// keys that clients can write are <c>stats.clear.*</c>.
 /// </para>
 /// </remarks>
 public sealed class QuorumSimulator : IAsyncDisposable
@@ -59,8 +59,8 @@ public sealed class QuorumSimulator : IAsyncDisposable
     /// </summary>
     /// <remarks>
     /// The address is derived from <see cref="Address"/>, in the same way as clients derive it. cmap is not available
-    /// while the node is down. It is also not available if its address is already in use or cannot be used, but the
-    /// quorum service still works in that case.
+    /// while the node is down. It is also not available if its address is already in use or cannot be used. Such an
+    /// address does not affect the quorum service.
     /// </remarks>
     public IpcAddress? CmapAddress => Cluster.Locked(() => _server.CmapAddress);
 
@@ -128,8 +128,8 @@ public sealed class QuorumSimulator : IAsyncDisposable
     /// </summary>
     /// <param name="key">The key's name, which must be 1 to 255 bytes long in UTF-8 and must not contain a NUL.</param>
     /// <param name="value">
-    /// The value, of at most 16385 bytes, or <see langword="null"/> to remove a key that this method has set. Clients
-    /// can read a text value only if it has at most 16384 bytes.
+    /// The value to set, or <see langword="null"/> to remove a key that this method has set. The value must be at most
+    /// 16385 bytes long. Clients can read a text value only if it has at most 16384 bytes.
     /// </param>
     /// <exception cref="ArgumentException">The key or the value is not valid.</exception>
     public void SetKey(string key, CmapValue? value)

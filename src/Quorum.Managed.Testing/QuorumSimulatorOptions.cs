@@ -41,9 +41,9 @@ public sealed record QuorumSimulatorOptions
     public IpcAddress? Address { get; init; }
 
     /// <summary>
-    /// A lower limit for each connection's maximum message size, in bytes. A client that requests a smaller maximum
-    /// gets this size instead. Defaults to 0, so that clients get the size that they request, as with corosync. Must
-    /// not be negative.
+    /// The smallest message size limit that a connection can have, in bytes. Each client requests a limit when it
+    /// connects, and a smaller request is raised to this value. Defaults to 0, so that clients get the size that they
+    /// request, as with corosync. Must not be negative.
     /// </summary>
     public int MinimumMaxMessageSize { get; init; }
 

@@ -100,8 +100,8 @@ public sealed record SimulatorFault
     /// <see cref="SimulatedCluster.Freeze"/>.
     /// </para>
     /// <para>
-    /// If the hang lasts longer than 80% of the totem token timeout, the simulator records it afterwards under
-    /// <c>stats.schedmiss.0</c>, in corosync's statistics of its own pauses.
+    /// Like corosync, the simulator records a long hang in its statistics afterwards, under <c>stats.schedmiss.0</c>. A
+    /// hang counts as long if it exceeds 80% of the totem token timeout.
     /// </para>
     /// </remarks>
     public static SimulatorFault Hang() => new(FaultKind.Hang);
@@ -116,9 +116,8 @@ public sealed record SimulatorFault
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The client treats the error as if it came from corosync. For example, if a client gets
-    /// <see cref="CorosyncError.InvalidParam"/> while it connects, it concludes that corosync does not support quorum
-    /// model V1.
+    /// The client treats the error as if it came from corosync. For example, a connecting client takes
+    /// <see cref="CorosyncError.InvalidParam"/> to mean that corosync does not support the newer quorum API (V1).
     /// </para>
     /// <para>
     /// Two kinds of request are not affected. One is a message to a group, because it has no answer. The other is the

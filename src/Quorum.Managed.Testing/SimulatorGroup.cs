@@ -55,8 +55,8 @@ public sealed class SimulatorGroup : IAsyncDisposable
     /// <exception cref="PlatformNotSupportedException">The system is not Linux.</exception>
     /// <remarks>
     /// If you set <see cref="QuorumSimulatorOptions.Address"/>, use an abstract name and not a path. With a path, all
-    /// sockets are in one directory. Each node then has its own quorum service, but the clients of every node reach the
-    /// first node's other services.
+    /// sockets are in one directory. Only the quorum service is then separate for each node. For all other services,
+    /// every client reaches the first node.
     /// </remarks>
     public static SimulatorGroup Start(SimulatedCluster cluster, QuorumSimulatorOptions options)
     {

@@ -166,9 +166,9 @@ public sealed class SimulatedCluster
     public void Restart(uint node) => Change(node, _membership.Restart);
 
     /// <summary>
-    /// Makes a node keep reporting its last state, even if that state is "quorate", while the other nodes form a
-    /// membership without it. The node still answers requests, but it no longer receives the totem token, so its
-    /// clients' leases expire. Call <see cref="Thaw"/> to end this condition.
+    /// Freezes a node's view of the cluster, while the other nodes form a membership without it. The node still answers
+    /// requests, but keeps reporting its last state, even if that state is "quorate". Its clients' leases expire,
+    /// because the node no longer receives the totem token. Call <see cref="Thaw"/> to end this condition.
     /// </summary>
     /// <param name="node">The node's id. Nothing happens if the node is down or already frozen.</param>
     /// <remarks>

@@ -27,23 +27,26 @@ public sealed record SimulatedQuorum
     public bool TwoNode { get; init; }
 
     /// <summary>
-    /// Whether a node that has started or has lost quorum must see all nodes at the same time before it becomes
-    /// quorate. The node also becomes quorate if it joins nodes that are already quorate. Defaults to
+    /// Whether a node must see all other nodes at the same time before it first becomes quorate. Defaults to
     /// <see langword="null"/>, which turns this option on only if <see cref="TwoNode"/> is set.
     /// </summary>
+    /// <remarks>
+    /// A node waits in this way after it starts, and again after it has lost quorum. A node that joins nodes that are
+    /// already quorate does not have to wait.
+    /// </remarks>
     public bool? WaitForAll { get; init; }
 
     /// <summary>
-    /// Whether exactly half of the votes is enough for quorum on the side of a partition that has the tie breaker node.
-    /// <see cref="AutoTieBreakerNode"/> selects that node. Defaults to <see langword="false"/>. This option is ignored
-    /// if the number of expected votes is odd.
+    /// Whether a tie breaker node decides which side is quorate when a network partition splits the votes evenly. The
+    /// side that has that node wins. <see cref="AutoTieBreakerNode"/> selects the node. Defaults to
+    /// <see langword="false"/>. This option is ignored if the number of expected votes is odd.
     /// </summary>
     public bool AutoTieBreaker { get; init; }
 
     /// <summary>
-    /// Selects the tie breaker node, whose side stays quorate if <see cref="AutoTieBreaker"/> is set and the votes are
-    /// split evenly. Use <c>lowest</c>, <c>highest</c>, or a list of node ids separated by spaces. Defaults to
-    /// <see langword="null"/>, which means <c>lowest</c>.
+    /// Selects the tie breaker node for <see cref="AutoTieBreaker"/>. If a network partition splits the votes evenly,
+    /// the side with that node stays quorate. Use <c>lowest</c>, <c>highest</c>, or a list of node ids separated by
+    /// spaces. Defaults to <see langword="null"/>, which means <c>lowest</c>.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -51,9 +54,9 @@ public sealed record SimulatedQuorum
     /// which it was quorate.
     /// </para>
     /// <para>
-    /// With a list, each node chooses the first listed node that is in its current or previous membership, whether or
-    /// not that membership was quorate. As in corosync, the two sides of a partition can therefore choose different
-    /// nodes, and <b>both</b> can be quorate.
+    /// With a list, each node chooses the first listed node that is in its current or previous membership. That
+    /// membership need not have been quorate. As in corosync, the two sides of a partition can therefore choose
+    /// different nodes, and <b>both</b> can be quorate.
     /// </para>
     /// </remarks>
     public string? AutoTieBreakerNode { get; init; }
@@ -63,8 +66,8 @@ public sealed record SimulatedQuorum
     /// while the rest stay quorate. Defaults to <see langword="false"/>.
     /// </summary>
     /// <remarks>
-    /// When the remaining nodes have stayed quorate for <see cref="LastManStandingWindow"/> without another membership
-    /// change, their votes become the expected votes. This option is ignored unless every node has exactly one vote.
+    /// The remaining nodes must stay quorate for <see cref="LastManStandingWindow"/>, without another membership
+    /// change. Their votes then become the expected votes. This option works only if every node has exactly one vote.
     /// </remarks>
     public bool LastManStanding { get; init; }
 
@@ -107,8 +110,8 @@ public sealed record SimulatedQuorum
     public int? ExpectedVotes { get; init; }
 
     /// <summary>
-    /// Whether the cluster remembers the highest number of votes that it has ever expected, so that an operator cannot
-    /// set a lower number with <c>corosync-quorumtool -e</c>. Defaults to <see langword="false"/>.
+    /// Whether the cluster remembers the highest number of votes that it has ever expected. An operator then cannot set
+    /// a lower number with <c>corosync-quorumtool -e</c>. Defaults to <see langword="false"/>.
     /// <see cref="AllowDownscale"/> also turns this tracking on.
     /// </summary>
     public bool ExpectedVotesTracking { get; init; }

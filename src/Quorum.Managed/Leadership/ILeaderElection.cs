@@ -47,9 +47,13 @@ public interface ILeaderElection
     /// </summary>
     /// <remarks>
     /// <para>
-    /// If this process has lost leadership and nothing else is wrong, the error explains the loss. That error is set
-    /// when the work is cancelled, and remains until this process leads again or another leader is known. No error is
-    /// set if the work finishes, if the process resigns, or if you cancel the work yourself.
+    /// After this process has lost leadership, the error explains the loss, unless there is another problem to report.
+    /// The explanation appears as soon as the loss cancels the work that you passed to
+    /// <see cref="RunWhileLeaderAsync"/>. It remains until this process leads again or another leader is known.
+    /// </para>
+    /// <para>
+    /// Giving up leadership on purpose is not an error. That includes resigning, letting your work finish, and
+    /// cancelling it yourself.
     /// </para>
     /// <para>
     /// No event is raised when the error changes. So a program without a .NET host should read this property
@@ -75,18 +79,20 @@ public interface ILeaderElection
     /// <param name="cancellationToken">Cancels the work and withdraws this call from the election.</param>
     /// <returns>
     /// <see langword="true"/> if the work returned on its own while this process was still the leader. The process then
-    /// gives up leadership and is no longer a candidate. <see langword="false"/> if leadership ended first and
-    /// <see cref="RunWhileLeaderOptions.Restart"/> is <see langword="false"/>.
+    /// gives up leadership and is no longer a candidate. The result is <see langword="false"/> if leadership ended
+    /// first and <see cref="RunWhileLeaderOptions.Restart"/> is turned off.
     /// </returns>
     /// <exception cref="TimeoutException">
     /// The work was cancelled and did not stop within <see cref="RunWhileLeaderOptions.Grace"/>. It is still running,
     /// and will not be started again.
     /// </exception>
     /// <exception cref="InvalidOperationException">
-    /// The processes elect the leader, and <see cref="RunWhileLeaderOptions.Grace"/> is too long. In a real cluster, it
-    /// must be less than 2 s, and shorter still if corosync's timeouts are short. This exception is also thrown if you
-    /// passed <see cref="Leadership.TokenRefused"/> a fencing token so high that the election cannot issue a higher
-    /// one. The message gives the limit or the token.
+    /// <see cref="RunWhileLeaderOptions.Grace"/> is too long for an elected leader. In a real cluster, it must be less
+    /// than 2 s, and shorter still if corosync's timeouts are short. The message gives the limit.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The election cannot issue a fencing token above the one that you passed to
+    /// <see cref="Leadership.TokenRefused"/>. The message gives that token.
     /// </exception>
     /// <exception cref="ArgumentException">An option is out of range.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
@@ -97,9 +103,12 @@ public interface ILeaderElection
     /// and any exception is passed on to the caller.
     /// </para>
     /// <para>
-    /// The work of an elected leader is cancelled early enough that it has <see cref="RunWhileLeaderOptions.Grace"/> to
-    /// stop before another process can lead. For a leader that Pacemaker chose, Pacemaker waits for the work to stop,
-    /// and by default fences the node if that takes too long.
+    /// If the processes elect the leader, the work is cancelled ahead of time. It then has
+    /// <see cref="RunWhileLeaderOptions.Grace"/> to stop before another process can lead.
+    /// </para>
+    /// <para>
+    /// If Pacemaker chooses the leader, Pacemaker waits for the work to stop. By default, it fences the node if that
+    /// takes too long.
     /// </para>
     /// <para>
     /// Concurrent calls on the same election share one term. This process gives up that term only when the work of all
@@ -117,8 +126,8 @@ public interface ILeaderElection
         CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Gives up leadership. The running work is cancelled, and another process may become the leader once that work has
-    /// ended. Does nothing if this process is not the leader.
+    /// Gives up leadership, and cancels the work that you passed to <see cref="RunWhileLeaderAsync"/>. Another process
+    /// may become the leader once that work has ended. Does nothing if this process is not the leader.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait. The work remains cancelled.</param>
     /// <returns>
@@ -159,8 +168,8 @@ public sealed record LeaderInfo(string Election, Protocol.NodeId NodeId, LeaderS
 
     /// <summary>
     /// The text that the leader publishes with <see cref="LeaderElectionOptions.Value"/>, such as its address. It is
-    /// <see langword="null"/> if the leader publishes nothing, or if Pacemaker has chosen a node on which no process
-    /// leads yet.
+    /// <see langword="null"/> if the leader publishes nothing. It is also <see langword="null"/> while Pacemaker has
+    /// chosen a node, but no process on that node leads yet.
     /// </summary>
     public string? Value { get; init; }
 
