@@ -12,25 +12,25 @@ namespace Quorum.Managed.Ipc;
 /// </remarks>
 public static class Errno
 {
-    /// <summary>Operation not permitted.</summary>
+    /// <summary>The process lacks the privilege that the operation requires.</summary>
     public const int EPERM = 1;
 
-    /// <summary>No such file or directory.</summary>
+    /// <summary>The file or directory does not exist.</summary>
     public const int ENOENT = 2;
 
-    /// <summary>Interrupted system call.</summary>
+    /// <summary>A signal interrupted the system call.</summary>
     public const int EINTR = 4;
 
-    /// <summary>Argument list too long.</summary>
+    /// <summary>The list of arguments is too long.</summary>
     public const int E2BIG = 7;
 
-    /// <summary>Bad file descriptor.</summary>
+    /// <summary>The file descriptor is not valid.</summary>
     public const int EBADF = 9;
 
-    /// <summary>Try again.</summary>
+    /// <summary>A resource is temporarily unavailable, so try again later.</summary>
     public const int EAGAIN = 11;
 
-    /// <summary>Out of memory.</summary>
+    /// <summary>There is not enough memory.</summary>
     public const int ENOMEM = 12;
 
     /// <summary>Permission denied.</summary>
@@ -39,7 +39,7 @@ public static class Errno
     /// <summary>Device or resource busy.</summary>
     public const int EBUSY = 16;
 
-    /// <summary>File exists.</summary>
+    /// <summary>The file already exists.</summary>
     public const int EEXIST = 17;
 
     /// <summary>No such device.</summary>
@@ -63,7 +63,7 @@ public static class Errno
     /// <summary>Read-only file system.</summary>
     public const int EROFS = 30;
 
-    /// <summary>Broken pipe.</summary>
+    /// <summary>The other end of the pipe or socket was closed.</summary>
     public const int EPIPE = 32;
 
     /// <summary>Function not implemented.</summary>
@@ -75,13 +75,15 @@ public static class Errno
     /// <summary>No message of the desired type.</summary>
     public const int ENOMSG = 42;
 
-    /// <summary>Invalid exchange.</summary>
+    /// <summary>
+    /// The Linux error "Invalid exchange". It is converted to <see cref="CorosyncError.FailedOperation"/>.
+    /// </summary>
     public const int EBADE = 52;
 
-    /// <summary>Timer expired.</summary>
+    /// <summary>A timer has expired.</summary>
     public const int ETIME = 62;
 
-    /// <summary>Bad message.</summary>
+    /// <summary>A message is malformed, for example because the server violated the protocol.</summary>
     public const int EBADMSG = 74;
 
     /// <summary>Value too large for its type.</summary>
@@ -102,10 +104,10 @@ public static class Errno
     /// <summary>No buffer space available.</summary>
     public const int ENOBUFS = 105;
 
-    /// <summary>Not connected.</summary>
+    /// <summary>The socket is not connected, for example because the server closed the connection or died.</summary>
     public const int ENOTCONN = 107;
 
-    /// <summary>Timed out.</summary>
+    /// <summary>The operation did not complete within its time limit.</summary>
     public const int ETIMEDOUT = 110;
 
     /// <summary>Connection refused.</summary>

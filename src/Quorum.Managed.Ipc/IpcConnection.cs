@@ -215,7 +215,8 @@ public sealed class IpcConnection : IDisposable
     /// </param>
     /// <returns>The length of the event in bytes, or -1 if no event is available.</returns>
     /// <exception cref="IpcClosedException">
-    /// The server violated the protocol, or it has closed the connection or died and all of its events have been read.
+    /// The server closed the connection, died or violated the protocol. If it closed the connection or died, the events
+    /// that it had already sent are returned first.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     public int TryReadEvent(Span<byte> message) => TakeEvent(message, takesBeginning: false);

@@ -44,7 +44,7 @@ public sealed record IpcConnectionOptions
     public string SharedMemoryDirectory { get; init; } = "/dev/shm";
 
     /// <summary>
-    /// Whether a call spins or sleeps while it waits for the server's response. Defaults to
+    /// Whether a call spins (checks in a busy loop) or sleeps while it waits for the server's response. Defaults to
     /// <see cref="WaitStrategy.Adaptive"/>.
     /// </summary>
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
@@ -121,8 +121,9 @@ public enum WaitStrategy
     None = 0,
 
     /// <summary>
-    /// A call spins for up to 50 microseconds if that is likely to save time, and then sleeps until the response
-    /// arrives. Calls in quick succession therefore keep a processor busy while they wait. This is the default.
+    /// A call first spins, which means that it checks for the response in a busy loop, and then sleeps until the
+    /// response arrives. It spins for up to 50 microseconds, and only if that is likely to save time. Calls in quick
+    /// succession therefore keep a processor busy while they wait. This is the default.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -130,10 +131,12 @@ public enum WaitStrategy
     /// millisecond ago. A new connection starts out spinning, and continues as long as that saves time. When spinning
     /// no longer saves time, only every 16th call spins, to test whether spinning helps again.
     /// </para>
-    /// <para>A call sleeps in the kernel, on a futex with shared memory and in ppoll with sockets.</para>
     /// <para>
-    /// With sockets, corosync always sleeps between two calls. Spinning then uses as much processor time as libquorum
-    /// needs to sleep and wake up, or up to a third more.
+    /// A call sleeps in the kernel. With shared memory it waits on a futex, and with sockets it waits in ppoll(2).
+    /// </para>
+    /// <para>
+    /// With sockets, a call that spins uses as much processor time as a call of libquorum, which sleeps, or up to a
+    /// third more. The reason is that corosync itself always sleeps between two calls.
     /// </para>
     /// </remarks>
     Adaptive = 1,
@@ -143,13 +146,15 @@ public enum WaitStrategy
     /// longer because its thread must be woken up. Use this strategy for programs that share a few processors or run on
     /// battery power.
     /// </summary>
-    /// <remarks>A call sleeps in the kernel, on a futex with shared memory and in ppoll with sockets.</remarks>
+    /// <remarks>
+    /// A call sleeps in the kernel. With shared memory it waits on a futex, and with sockets it waits in ppoll(2).
+    /// </remarks>
     Blocking = 2,
 
     /// <summary>
-    /// A call spins briefly, and then checks for the response about once a millisecond and sleeps in between. It can
-    /// therefore notice a response about a millisecond late. This applies only to shared memory. With sockets, this
-    /// strategy is the same as <see cref="Adaptive"/>.
+    /// A call briefly checks for the response in a busy loop. After that, it checks about once a millisecond and sleeps
+    /// in between. It can therefore notice a response about a millisecond late. This applies only to shared memory.
+    /// With sockets, this strategy is the same as <see cref="Adaptive"/>.
     /// </summary>
     Polling = 3,
 }

@@ -37,11 +37,53 @@ public sealed class IpcSharedRequest
         _responseBytes = responseBytes;
     }
 
-    /// <inheritdoc cref="IpcConnection.Request"/>
+    /// <summary>
+    /// Sends the request that was passed to the constructor, and blocks the calling thread until the response arrives.
+    /// </summary>
+    /// <param name="response">
+    /// The buffer that receives the response. It must have at least the maximum response size that was passed to the
+    /// constructor. A longer response counts as a protocol violation, and closes the connection.
+    /// </param>
+    /// <param name="timeout">
+    /// The timeout for the whole call, including the time spent waiting for other callers' requests.
+    /// </param>
+    /// <returns>The length of the response in bytes.</returns>
+    /// <exception cref="IpcException">
+    /// The response did not arrive in time (ETIMEDOUT), or the request is larger than
+    /// <see cref="IpcConnection.MaxMessageSize"/> (EMSGSIZE). The connection stays usable, and discards a response that
+    /// arrives late.
+    /// </exception>
+    /// <exception cref="IpcClosedException">
+    /// The server closed the connection, died or violated the protocol.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
     public int Request(Span<byte> response, TimeSpan timeout) =>
         _connection.Request(_request.Span, response[.._responseBytes], timeout);
 
-    /// <inheritdoc cref="IpcConnection.RequestAsync"/>
+    /// <summary>
+    /// Sends the request that was passed to the constructor, and waits asynchronously for the response.
+    /// </summary>
+    /// <param name="response">
+    /// The buffer that receives the response. It must have at least the maximum response size that was passed to the
+    /// constructor. A longer response counts as a protocol violation, and closes the connection.
+    /// </param>
+    /// <param name="timeout">
+    /// The timeout for the whole call, including the time spent waiting for other callers' requests.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. If the response arrives later, the connection discards it.
+    /// </param>
+    /// <returns>The length of the response in bytes.</returns>
+    /// <exception cref="IpcException">
+    /// The response did not arrive in time (ETIMEDOUT), or the request is larger than
+    /// <see cref="IpcConnection.MaxMessageSize"/> (EMSGSIZE). The connection stays usable, and discards a response that
+    /// arrives late.
+    /// </exception>
+    /// <exception cref="IpcClosedException">
+    /// The server closed the connection, died or violated the protocol.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>
+    /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<int> RequestAsync(
         Memory<byte> response, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         _connection.RequestAsync(_request, response[.._responseBytes], timeout, cancellationToken);

@@ -16,22 +16,28 @@ public enum CorosyncError
     /// <summary>The connection failed, or corosync has exited (CS_ERR_LIBRARY).</summary>
     Library = 2,
 
-    /// <summary>The versions are not compatible (CS_ERR_VERSION).</summary>
+    /// <summary>
+    /// The operation failed because two versions are not compatible (CS_ERR_VERSION). This library reports this code
+    /// only if corosync sends it.
+    /// </summary>
     Version = 3,
 
-    /// <summary>Initialisation failed (CS_ERR_INIT).</summary>
+    /// <summary>
+    /// The operation failed during initialisation (CS_ERR_INIT). This library reports this code only if corosync sends
+    /// it.
+    /// </summary>
     Init = 4,
 
-    /// <summary>The operation timed out (CS_ERR_TIMEOUT).</summary>
+    /// <summary>The operation did not complete within its time limit (CS_ERR_TIMEOUT).</summary>
     Timeout = 5,
 
     /// <summary>A resource is temporarily unavailable, so try again later (CS_ERR_TRY_AGAIN).</summary>
     TryAgain = 6,
 
-    /// <summary>Invalid argument (CS_ERR_INVALID_PARAM).</summary>
+    /// <summary>An argument of the call, or a value in the request, is not valid (CS_ERR_INVALID_PARAM).</summary>
     InvalidParam = 7,
 
-    /// <summary>Not enough memory (CS_ERR_NO_MEMORY).</summary>
+    /// <summary>There was not enough memory to complete the operation (CS_ERR_NO_MEMORY).</summary>
     NoMemory = 8,
 
     /// <summary>
@@ -40,10 +46,10 @@ public enum CorosyncError
     /// </summary>
     BadHandle = 9,
 
-    /// <summary>The resource is busy (CS_ERR_BUSY).</summary>
+    /// <summary>The operation is not possible now, because something that it needs is in use (CS_ERR_BUSY).</summary>
     Busy = 10,
 
-    /// <summary>Permission denied (CS_ERR_ACCESS).</summary>
+    /// <summary>The caller is not permitted to connect or to perform this operation (CS_ERR_ACCESS).</summary>
     Access = 11,
 
     /// <summary>The requested item, such as a key or a node, does not exist (CS_ERR_NOT_EXIST).</summary>
@@ -67,43 +73,72 @@ public enum CorosyncError
     /// </summary>
     Interrupt = 16,
 
-    /// <summary>Name not found (CS_ERR_NAME_NOT_FOUND).</summary>
+    /// <summary>
+    /// A name that the operation refers to was not found (CS_ERR_NAME_NOT_FOUND). This library reports this code only
+    /// if corosync sends it.
+    /// </summary>
     NameNotFound = 17,
 
-    /// <summary>Out of resources (CS_ERR_NO_RESOURCES).</summary>
+    /// <summary>
+    /// corosync has run out of a resource that the operation needs (CS_ERR_NO_RESOURCES). This library reports this
+    /// code only if corosync sends it.
+    /// </summary>
     NoResources = 18,
 
     /// <summary>The requested protocol or functionality is not supported (CS_ERR_NOT_SUPPORTED).</summary>
     NotSupported = 19,
 
-    /// <summary>Bad operation (CS_ERR_BAD_OPERATION).</summary>
+    /// <summary>
+    /// The requested operation is not valid (CS_ERR_BAD_OPERATION). This library reports this code only if corosync
+    /// sends it.
+    /// </summary>
     BadOperation = 20,
 
-    /// <summary>The operation failed (CS_ERR_FAILED_OPERATION).</summary>
+    /// <summary>
+    /// The operation could not be completed (CS_ERR_FAILED_OPERATION). For example, corosync can return this code if
+    /// you ask for the status of a node that it does not know.
+    /// </summary>
     FailedOperation = 21,
 
     /// <summary>A message was malformed (CS_ERR_MESSAGE_ERROR).</summary>
     MessageError = 22,
 
-    /// <summary>Queue full (CS_ERR_QUEUE_FULL).</summary>
+    /// <summary>
+    /// The operation failed because a queue has no room for more entries (CS_ERR_QUEUE_FULL). This library reports this
+    /// code only if corosync sends it.
+    /// </summary>
     QueueFull = 23,
 
-    /// <summary>Queue not available (CS_ERR_QUEUE_NOT_AVAILABLE).</summary>
+    /// <summary>
+    /// The operation failed because a queue that it needs cannot be used (CS_ERR_QUEUE_NOT_AVAILABLE). This library
+    /// reports this code only if corosync sends it.
+    /// </summary>
     QueueNotAvailable = 24,
 
-    /// <summary>Bad flags (CS_ERR_BAD_FLAGS).</summary>
+    /// <summary>
+    /// The flags that were passed to the operation are not valid (CS_ERR_BAD_FLAGS). This library reports this code
+    /// only if corosync sends it.
+    /// </summary>
     BadFlags = 25,
 
-    /// <summary>A message is too big (CS_ERR_TOO_BIG).</summary>
+    /// <summary>
+    /// A message exceeds a size limit, such as the maximum message size of the connection (CS_ERR_TOO_BIG).
+    /// </summary>
     TooBig = 26,
 
     /// <summary>An iterator over keys or groups has no more entries (CS_ERR_NO_SECTIONS).</summary>
     NoSections = 27,
 
-    /// <summary>Context not found (CS_ERR_CONTEXT_NOT_FOUND).</summary>
+    /// <summary>
+    /// A context that the operation refers to was not found (CS_ERR_CONTEXT_NOT_FOUND). This library reports this code
+    /// only if corosync sends it.
+    /// </summary>
     ContextNotFound = 28,
 
-    /// <summary>Too many groups (CS_ERR_TOO_MANY_GROUPS).</summary>
+    /// <summary>
+    /// The operation would exceed a limit on the number of groups (CS_ERR_TOO_MANY_GROUPS). This library reports this
+    /// code only if corosync sends it.
+    /// </summary>
     TooManyGroups = 30,
 
     /// <summary>

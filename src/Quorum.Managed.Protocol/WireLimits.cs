@@ -95,8 +95,8 @@ public static class WireLimits
     public const string CmapServiceName = "cmap";
 
     /// <summary>
-    /// The name of corosync's votequorum service, which counts the votes. The service exists only if corosync.conf has
-    /// <c>provider: corosync_votequorum</c>.
+    /// The name of corosync's votequorum service, which counts the votes. The service exists only if corosync.conf
+    /// contains the line "provider: corosync_votequorum".
     /// </summary>
     public const string VoteQuorumServiceName = "votequorum";
 

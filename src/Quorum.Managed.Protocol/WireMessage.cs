@@ -257,7 +257,15 @@ public readonly record struct StatusResponse(int Id, CorosyncError Error) : IWir
         return new StatusResponse(header.Id, header.Error);
     }
 
-    /// <inheritdoc cref="Read(ReadOnlySpan{byte}, int)"/>
+    /// <summary>
+    /// Reads the response to a <see cref="TrackStartRequest"/> or a <see cref="TrackStopRequest"/> from a buffer. The
+    /// response can also be an error with which corosync refused the request.
+    /// </summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
+    /// <returns>The response.</returns>
+    /// <exception cref="WireFormatException">
+    /// <paramref name="source"/> contains neither a valid response nor a refusal.
+    /// </exception>
     [Obsolete("Add the id of the answer: QuorumResponseIds.TrackStart or QuorumResponseIds.TrackStop.")]
     public static StatusResponse Read(ReadOnlySpan<byte> source) => Read(
         source,
@@ -269,7 +277,8 @@ public readonly record struct StatusResponse(int Id, CorosyncError Error) : IWir
     /// Writes the message to a buffer, in the format in which corosync sends it. Padding bytes are set to zero.
     /// </summary>
     /// <param name="destination">
-    /// The buffer to write to. The type's <c>Size</c> or <c>SizeOf</c> member gives the length that it needs.
+    /// The buffer to write to. It must be large enough for the whole message. To get the message's size in bytes, use
+    /// its <c>Size</c> member, or its <c>SizeOf</c> method if it has one.
     /// </param>
     /// <returns>The number of bytes written.</returns>
     /// <exception cref="ArgumentException">

@@ -217,8 +217,8 @@ public readonly record struct NodeStatusRequest(NodeId NodeId) : IWireRequest<No
 /// The response to a <see cref="NodeStatusRequest"/>, with the state of a node and of the network links to it.
 /// </summary>
 /// <param name="Error">
-/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. If corosync uses the knet transport and
-/// does not know the node, it is <see cref="CorosyncError.FailedOperation"/>.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. With corosync's knet transport, an
+/// unknown node gives <see cref="CorosyncError.FailedOperation"/>.
 /// </param>
 /// <param name="Status">The state of the node and its links, or null if the request failed.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "NODESTATUSGET".</remarks>
@@ -226,8 +226,8 @@ public readonly record struct NodeStatusResponse(CorosyncError Error, CfgNodeSta
     : IWireResponse<NodeStatusResponse>
 {
     /// <summary>
-    /// The size of the message in bytes if the request succeeded. If it failed, the message has 32 bytes, or only a
-    /// header if corosync is too old to know the request.
+    /// The size of the message in bytes if the request succeeded. If it failed, the message has 32 bytes. A corosync
+    /// that is too old to know the request sends only a header.
     /// </summary>
     public static int Size => CfgLayout.NodeStatus.Size;
 

@@ -4,16 +4,16 @@ namespace Quorum.Managed.Protocol;
 /// <param name="NodeId">The id of the node that this status describes.</param>
 /// <param name="IsReachable">Whether at least one network link to the node works.</param>
 /// <param name="IsRemote">
-/// The <c>remote</c> flag that knet, corosync's network transport, reports for the node. It was false in all clusters
-/// that we tested.
+/// A flag named "remote", which is passed on unchanged from knet, corosync's network transport. This library does not
+/// interpret it. It was false in all clusters that we tested.
 /// </param>
 /// <param name="IsExternal">
-/// The <c>external</c> flag that knet, corosync's network transport, reports for the node. It was false in all clusters
-/// that we tested.
+/// A flag named "external", which is passed on unchanged from knet, corosync's network transport. This library does not
+/// interpret it. It was false in all clusters that we tested.
 /// </param>
 /// <param name="Links">
-/// The configured network links to the node. The list is empty if corosync does not know the node and uses a transport
-/// other than knet.
+/// The configured network links to the node. With a network transport other than knet, the list is empty for a node
+/// that corosync does not know.
 /// </param>
 /// <remarks>
 /// <para>This type is immutable.</para>

@@ -6,21 +6,23 @@ namespace Quorum.Managed.Protocol;
 /// An event that reports that a key of corosync's cmap service was added, modified or deleted. It corresponds to the
 /// callback of cmap_track_add(3).
 /// </summary>
-/// <param name="Tag">The tag that the client passed in its <see cref="CmapTrackAddRequest"/>.</param>
+/// <param name="Tag">
+/// The number that the client chose in its <see cref="CmapTrackAddRequest"/> to identify the subscription.
+/// </param>
 /// <param name="Key">The name of the key that changed.</param>
 /// <param name="Change">Whether the key was added, modified or deleted.</param>
 /// <param name="NewValue">
-/// The value after the change. If a key of the configuration map was deleted, the value's type is
+/// The value after the change. If a key was deleted from corosync's configuration, the value's type is
 /// <see cref="CmapValueType.None"/>.
 /// </param>
 /// <param name="OldValue">
-/// The value before the change. If a key was added to the configuration map, the value's type is
+/// The value before the change. If a key was added to corosync's configuration, the value's type is
 /// <see cref="CmapValueType.None"/>.
 /// </param>
 /// <remarks>
 /// <para>
-/// If a key of the statistics map is added or deleted, both <see cref="NewValue"/> and <see cref="OldValue"/> contain
-/// its value.
+/// If a key of corosync's statistics is added or deleted, both <see cref="NewValue"/> and <see cref="OldValue"/>
+/// contain its value.
 /// </para>
 /// <para>Source: cmap_track_add(3), protocol-docs/cmap.md, "NOTIFY".</para>
 /// </remarks>

@@ -159,9 +159,9 @@ public readonly record struct CmapGetNumberRequest : IWireRequest<CmapGetNumberR
 /// The response to a <see cref="CmapGetNumberRequest"/>, with the value of a key if that value is a number.
 /// </summary>
 /// <param name="Error">
-/// The result of the request. It is <see cref="CorosyncError.NotExist"/> if the key does not exist, and
-/// <see cref="CorosyncError.InvalidParam"/> if a value of the configuration map is longer than 64 bytes. A shorter
-/// value gives <see cref="CorosyncError.Ok"/>, even if it is not a number.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> for a value of up to 64 bytes, even if the value is
+/// not a number. It is <see cref="CorosyncError.InvalidParam"/> for a longer value in corosync's configuration, and
+/// <see cref="CorosyncError.NotExist"/> if the key does not exist.
 /// </param>
 /// <param name="Value">
 /// The number that the key holds. If the key holds something else, or if the request failed, the value's type is
@@ -193,13 +193,14 @@ public readonly record struct CmapGetNumberResponse(
 }
 
 /// <summary>
-/// A request that detects corosync 2.x, by asking the cmap service for a key that exists only in that version. Send it
-/// only while the connection has the configuration map selected, as every new connection does.
+/// A request that detects corosync 2.x, by asking the cmap service for a key that exists only in that version. cmap has
+/// two sets of keys, corosync's configuration and its statistics. Send this request only on a connection that reads the
+/// configuration, as every new connection does.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The key is always <see cref="Key"/>. You cannot choose another one, because the request specifies a buffer size of 0
-/// for the value, which crashes corosync for some keys of the statistics map.
+/// The request always asks for the key <see cref="Key"/>, and specifies a buffer size of 0 for its value. You cannot
+/// choose another key, because that size crashes corosync for some keys of the statistics.
 /// </para>
 /// <para>Source: protocol-docs/cmap.md, "Is it corosync 2.x?".</para>
 /// </remarks>
@@ -225,8 +226,9 @@ public readonly record struct OldDaemonProbeRequest : IWireRequest<OldDaemonProb
 }
 
 /// <summary>
-/// The response to an <see cref="OldDaemonProbeRequest"/>, whose error code shows whether corosync is version 2.x. The
-/// type and the length of the key's value are not read.
+/// The response to an <see cref="OldDaemonProbeRequest"/>, which detects corosync 2.x by asking for a key that exists
+/// only in that version. The error code shows whether the key exists. The rest of the response, with the type and
+/// length of the key's value, is not read.
 /// </summary>
 /// <param name="Error">
 /// The result of the request. It is <see cref="CorosyncError.Ok"/> from corosync 2.x, and
@@ -294,8 +296,8 @@ public readonly record struct ReceivedCmapGet
 /// <remarks>Source: cmap_initialize_map(3), protocol-docs/cmap.md, "SET_CURRENT_MAP".</remarks>
 public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse>
 {
-    /// <summary>Creates a request that selects the specified map.</summary>
-    /// <param name="map">The map that later requests should read.</param>
+    /// <summary>Creates a request that selects corosync's configuration or its statistics.</summary>
+    /// <param name="map">The set of keys that later requests should read.</param>
     /// <exception cref="ArgumentOutOfRangeException">
     /// <paramref name="map"/> is neither <see cref="CmapMap.Configuration"/> nor <see cref="CmapMap.Statistics"/>.
     /// </exception>
@@ -319,8 +321,8 @@ public readonly record struct SetCurrentMapRequest : IWireRequest<StatusResponse
     public static int ResponseId => 10;
 
     /// <summary>
-    /// The map to select. It is <see cref="CmapMap.None"/> if the request was created with <c>default</c> instead of a
-    /// constructor. Such a request cannot be sent.
+    /// Whether to select corosync's configuration or its statistics. It is <see cref="CmapMap.None"/> if the request
+    /// was created with <c>default</c> instead of a constructor. Such a request cannot be sent.
     /// </summary>
     public CmapMap Map { get; }
 
@@ -493,8 +495,8 @@ public readonly record struct CmapIterFinalizeRequest(ulong Handle) : IWireReque
 /// </summary>
 /// <remarks>
 /// <para>
-/// This type does not support subscribing to one exact key, because that crashes corosync for some keys of the
-/// statistics map.
+/// This type does not support subscribing to one exact key, because that crashes corosync for some keys of its
+/// statistics.
 /// </para>
 /// <para>Source: protocol-docs/cmap.md, "TRACK_ADD", "Requests that harm the daemon".</para>
 /// </remarks>
@@ -504,8 +506,9 @@ public readonly record struct CmapTrackAddRequest : IWireRequest<CmapHandleRespo
     /// Creates a request that subscribes to changes of the keys that begin with the specified prefix.
     /// </summary>
     /// <param name="map">
-    /// The map that the connection has selected. For <see cref="CmapMap.Statistics"/>, <paramref name="changes"/> must
-    /// be exactly the combination of <see cref="CmapChanges.Added"/> and <see cref="CmapChanges.Deleted"/>.
+    /// Whether the connection reads corosync's configuration or its statistics. For <see cref="CmapMap.Statistics"/>,
+    /// <paramref name="changes"/> must be exactly the combination of <see cref="CmapChanges.Added"/> and
+    /// <see cref="CmapChanges.Deleted"/>.
     /// </param>
     /// <param name="prefix">
     /// The prefix of the keys to watch. It must be at most 255 bytes long in UTF-8, and must not contain a NUL

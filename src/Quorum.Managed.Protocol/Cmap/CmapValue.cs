@@ -285,7 +285,7 @@ public enum CmapValueType
 /// <param name="Type">The type of the key's value.</param>
 /// <param name="Length">
 /// The length of the key's value in bytes. For a string, this includes the terminating NUL if the string was stored
-/// with one. In the statistics map, the length of a string is reported as 0.
+/// with one. In corosync's statistics, the length of a string is reported as 0.
 /// </param>
 /// <remarks>Source: cmap_iter_next(3), protocol-docs/cmap.md, "ITER_NEXT".</remarks>
 public readonly record struct CmapKey(string Name, CmapValueType Type, ulong Length);
@@ -302,7 +302,7 @@ public readonly record struct CmapKey(string Name, CmapValueType Type, ulong Len
 /// </remarks>
 public enum CmapMap
 {
-    /// <summary>No map is selected.</summary>
+    /// <summary>Neither the configuration nor the statistics are selected.</summary>
     None = 0,
 
     /// <summary>

@@ -12,8 +12,8 @@ namespace Quorum.Managed.Protocol;
 /// why that list changed.
 /// </para>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: cpg_initialize(3), protocol-docs/cpg.md, "CONFCHG".</para>
 /// </remarks>
@@ -98,8 +98,8 @@ public readonly ref struct CpgChangedEvent : IWireEvent<CpgChangedEvent>
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: cpg_initialize(3), protocol-docs/cpg.md, "DELIVER".</para>
 /// </remarks>
@@ -173,8 +173,8 @@ public readonly ref struct CpgMessageEvent : IWireEvent<CpgMessageEvent>
 /// reassemble the message.
 /// </para>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: protocol-docs/cpg.md, "PARTIAL_DELIVER".</para>
 /// </remarks>
@@ -269,8 +269,8 @@ public readonly ref struct CpgFragmentEvent : IWireEvent<CpgFragmentEvent>
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: cpg_model_initialize(3), protocol-docs/cpg.md, "TOTEM_CONFCHG".</para>
 /// </remarks>

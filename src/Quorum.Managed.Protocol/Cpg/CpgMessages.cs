@@ -138,13 +138,13 @@ public readonly record struct CpgLeaveRequest : IWireRequest<StatusResponse>
 
 /// <summary>
 /// A request that sends a message to the group that the connection has joined. It corresponds to cpg_mcast_joined(3),
-/// and has no response. If the connection is not in a group, or if corosync's send queue is full, corosync drops the
-/// message without telling the client.
+/// and has no response. corosync silently drops the message if the connection is not in a group or corosync's send
+/// queue is full.
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: protocol-docs/cpg.md, "MCAST", "When a client may send".</para>
 /// </remarks>
@@ -213,8 +213,8 @@ public readonly ref struct CpgMulticastRequest
 /// was sent. In that case, send the message again from its first fragment.
 /// </para>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: protocol-docs/cpg.md, "PARTIAL_MCAST".</para>
 /// </remarks>

@@ -28,8 +28,8 @@ public static class QuorumEventIds
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: protocol-docs/quorum-messages.md, "V1 quorum notification".</para>
 /// </remarks>
@@ -95,8 +95,8 @@ public readonly ref struct QuorumChangedEvent : IWireEvent<QuorumChangedEvent>
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>
 /// If a node restarted before the others noticed that it was gone, it appears in both <see cref="Joined"/> and
@@ -188,8 +188,8 @@ public readonly ref struct NodeListChangedEvent : IWireEvent<NodeListChangedEven
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: protocol-docs/quorum-messages.md, "V0 notification".</para>
 /// </remarks>

@@ -110,7 +110,20 @@ public readonly record struct GetQuorateResponse(CorosyncError Error, bool Quora
             header.Error, header.Error == CorosyncError.Ok && reader.Quorate(QuorumLayout.ResponseNumber));
     }
 
-    /// <inheritdoc cref="Read(ReadOnlySpan{byte}, int)"/>
+    /// <summary>
+    /// Reads the response to a <see cref="GetQuorateRequest"/> from a buffer. The response can also be an error with
+    /// which corosync refused the request.
+    /// </summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
+    /// <returns>The response.</returns>
+    /// <exception cref="WireFormatException">
+    /// <paramref name="source"/> contains neither a valid response nor a refusal.
+    /// </exception>
+    /// <remarks>
+    /// In the message, 1 means quorate and 0 means not quorate. Any other number causes a
+    /// <see cref="WireFormatException"/>, so that corrupt data is not mistaken for quorum. In contrast, libquorum
+    /// returns the number unchecked, and its callers treat any nonzero value as quorate.
+    /// </remarks>
     [Obsolete("Add the id: Read(source, QuorumResponseIds.GetQuorate).")]
     public static GetQuorateResponse Read(ReadOnlySpan<byte> source) => Read(source, QuorumResponseIds.GetQuorate);
 
@@ -120,8 +133,8 @@ public readonly record struct GetQuorateResponse(CorosyncError Error, bool Quora
 }
 
 /// <summary>
-/// A request that asks whether corosync has a quorum provider. quorum_initialize(3) sends it. It does not change the
-/// connection's notification model, which is <see cref="QuorumModel.V0"/> on a new connection.
+/// A request that asks whether corosync has a quorum provider. quorum_initialize(3) sends it. It does not change which
+/// kinds of notifications the connection receives. A new connection receives those of <see cref="QuorumModel.V0"/>.
 /// </summary>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "GETTYPE".</remarks>
 public readonly record struct GetQuorumTypeRequest : IWireRequest<QuorumTypeResponse>
@@ -149,7 +162,8 @@ public readonly record struct GetQuorumTypeRequest : IWireRequest<QuorumTypeResp
 /// can crash.
 /// </summary>
 /// <param name="Model">
-/// The notification model to select. A value that has no name in the enum is passed on unchanged.
+/// The kinds of notifications that the connection should receive. A value that has no name in the enum is passed on
+/// unchanged.
 /// </param>
 /// <remarks>Source: protocol-docs/quorum-messages.md, "MODEL_GETTYPE".</remarks>
 public readonly record struct ModelGetTypeRequest(QuorumModel Model) : IWireRequest<QuorumTypeResponse>
@@ -198,8 +212,9 @@ public enum QuorumModel
 /// The id in the response's header. If corosync refused the request, it can be <see cref="StatusResponse.RefusalId"/>.
 /// </param>
 /// <param name="Error">
-/// The result of the request. It is <see cref="CorosyncError.InvalidParam"/> if corosync does not know the requested
-/// model, or does not support models at all.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. A <see cref="ModelGetTypeRequest"/> also
+/// selects a set of notifications (<see cref="QuorumModel"/>). It fails with <see cref="CorosyncError.InvalidParam"/>
+/// if corosync does not know that set, or is too old to know the request.
 /// </param>
 /// <param name="QuorumType">
 /// Whether corosync has a quorum provider. It is <see cref="QuorumType.Free"/> if the request failed. A value that has
@@ -227,7 +242,15 @@ public readonly record struct QuorumTypeResponse(int Id, CorosyncError Error, Qu
         return new QuorumTypeResponse(header.Id, header.Error, (QuorumType)type);
     }
 
-    /// <inheritdoc cref="Read(ReadOnlySpan{byte}, int)"/>
+    /// <summary>
+    /// Reads the response to a <see cref="GetQuorumTypeRequest"/> or a <see cref="ModelGetTypeRequest"/> from a buffer.
+    /// The response can also be an error with which corosync refused the request.
+    /// </summary>
+    /// <param name="source">The buffer that starts with the message. More bytes may follow the message.</param>
+    /// <returns>The response.</returns>
+    /// <exception cref="WireFormatException">
+    /// <paramref name="source"/> contains neither a valid response nor a refusal.
+    /// </exception>
     [Obsolete("Add the id of the answer: QuorumResponseIds.GetQuorumType or QuorumResponseIds.ModelGetType.")]
     public static QuorumTypeResponse Read(ReadOnlySpan<byte> source) => Read(
         source,
@@ -247,9 +270,9 @@ public enum QuorumType
 {
     /// <summary>No quorum provider is configured, so the node always counts as quorate (QUORUM_FREE).</summary>
     /// <remarks>
-    /// According to the man page, no notifications are sent in this case. However, when a client subscribes, corosync
-    /// 3.1 still sends a quorum notification, which has the ring id 0.0 and no members. With
-    /// <see cref="QuorumModel.V1"/>, it also sends the node list.
+    /// When a client subscribes, corosync 3.1 sends a quorum notification with the ring id 0.0 and no members. With
+    /// <see cref="QuorumModel.V1"/>, it also sends the node list. This differs from the man page, which says that no
+    /// notifications are sent without a provider.
     /// </remarks>
     Free = 0,
 

@@ -10,8 +10,8 @@ namespace Quorum.Managed.Protocol;
 /// <remarks>
 /// <para>The event has no ring id. Take that from the most recent <see cref="VoteQuorumNodeListEvent"/>.</para>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Quorum notification".</para>
 /// </remarks>
@@ -22,7 +22,7 @@ public readonly ref struct VoteQuorumChangedEvent : IWireEvent<VoteQuorumChanged
     /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
     /// <param name="quorate">Whether the local node is quorate.</param>
     /// <param name="context">
-    /// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// The number that the client chose as the context in its <see cref="VoteQuorumTrackStartRequest"/>.
     /// </param>
     /// <param name="nodes">All known nodes, and the quorum device if there is one. The span is not copied.</param>
     /// <exception cref="ArgumentException">
@@ -42,7 +42,9 @@ public readonly ref struct VoteQuorumChangedEvent : IWireEvent<VoteQuorumChanged
     /// <summary>Whether the local node is quorate.</summary>
     public bool Quorate { get; }
 
-    /// <summary>The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.</summary>
+    /// <summary>
+    /// The number that the client chose as the context in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// </summary>
     public ulong Context { get; }
 
     /// <summary>
@@ -103,8 +105,8 @@ public readonly record struct VoteQuorumNode(NodeId Id, VoteQuorumNodeState Stat
 /// </summary>
 /// <remarks>
 /// <para>
-/// This struct refers to the buffer that it was read or created from, without a copy. Use it only while that buffer is
-/// unchanged.
+/// This struct does not copy its data, but points into the buffer that it was read or created from. Use the struct only
+/// while that buffer is unchanged.
 /// </para>
 /// <para>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Node list notification".</para>
 /// </remarks>
@@ -112,7 +114,7 @@ public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeLi
 {
     /// <summary>Creates an event that you can serialize with <see cref="WriteTo"/>.</summary>
     /// <param name="context">
-    /// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// The number that the client chose as the context in its <see cref="VoteQuorumTrackStartRequest"/>.
     /// </param>
     /// <param name="ringId">The id of the membership, which is the set of nodes that can reach each other.</param>
     /// <param name="members">The nodes in the membership. The span is not copied.</param>
@@ -130,7 +132,9 @@ public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeLi
     /// <inheritdoc/>
     public static int Id => 5;
 
-    /// <summary>The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.</summary>
+    /// <summary>
+    /// The number that the client chose as the context in its <see cref="VoteQuorumTrackStartRequest"/>.
+    /// </summary>
     public ulong Context { get; }
 
     /// <summary>The id of the membership, which is the set of nodes that can reach each other.</summary>
@@ -171,12 +175,10 @@ public readonly ref struct VoteQuorumNodeListEvent : IWireEvent<VoteQuorumNodeLi
 /// callback of corosync's votequorum service.
 /// </summary>
 /// <param name="Context">
-/// The context value that the client passed in its <see cref="VoteQuorumTrackStartRequest"/>.
+/// The number that the client chose as the context in its <see cref="VoteQuorumTrackStartRequest"/>.
 /// </param>
 /// <param name="ExpectedVotes">The new number of expected votes. It can be the same as the previous number.</param>
-/// <remarks>
-/// Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Expected votes notification".
-/// </remarks>
+/// <remarks>Source: votequorum_trackstart(3), protocol-docs/votequorum.md, "Expected votes notification".</remarks>
 public readonly record struct VoteQuorumExpectedVotesEvent(ulong Context, uint ExpectedVotes)
     : IWireEvent<VoteQuorumExpectedVotesEvent>
 {

@@ -21,8 +21,8 @@ public readonly record struct VoteQuorumInfo
     public uint Votes { get; init; }
 
     /// <summary>
-    /// The total number of votes that the node <see cref="NodeId"/> expects the cluster to have when all nodes are
-    /// present.
+    /// The total number of votes that the cluster has when all nodes are present, as expected by the node that you
+    /// asked about (<see cref="NodeId"/>).
     /// </summary>
     public uint ExpectedVotes { get; init; }
 
@@ -30,8 +30,8 @@ public readonly record struct VoteQuorumInfo
     public uint HighestExpectedVotes { get; init; }
 
     /// <summary>
-    /// The sum of the votes of all current members. It includes the votes of the quorum device if the device votes for
-    /// the node <see cref="NodeId"/>, so the sum can differ from node to node.
+    /// The sum of the votes of all current members. A quorum device's votes are included only if the device votes for
+    /// the node that you asked about (<see cref="NodeId"/>). So the sum can differ from node to node.
     /// </summary>
     public uint TotalVotes { get; init; }
 
@@ -98,20 +98,21 @@ public enum VoteQuorumFlags : uint
     None = 0,
 
     /// <summary>
-    /// The option <c>two_node</c> is on, so one of two nodes is enough for quorum. The option also turns on
-    /// <see cref="WaitForAll"/>, unless corosync.conf sets <c>wait_for_all: 0</c>.
+    /// The option <c>two_node</c> is on, so one of two nodes is enough for quorum. By default, the option also turns on
+    /// <see cref="WaitForAll"/>. The line "wait_for_all: 0" in corosync.conf prevents that.
     /// </summary>
     TwoNode = 1,
 
     /// <summary>
     /// The local node is quorate. While the membership is changing, this flag still shows the state from before the
-    /// change. So do not use it to decide whether the node may act, but ask <c>QuorumConnection</c>.
+    /// change. So do not use it to decide whether the node may act. Ask <c>QuorumConnection</c> instead.
     /// </summary>
     Quorate = 2,
 
     /// <summary>
-    /// The option <c>wait_for_all</c> is on. After a node has started or has lost quorum, it stays without quorum until
-    /// all expected votes are present at the same time, or until it joins nodes that are quorate.
+    /// The option <c>wait_for_all</c> is on. A node that has just started or has lost quorum must wait before it can be
+    /// quorate. The wait ends when all expected votes are present at the same time, or when the node joins nodes that
+    /// are quorate.
     /// </summary>
     /// <remarks>If the cluster has a quorum device, joining quorate nodes does not always end the wait.</remarks>
     WaitForAll = 4,
@@ -122,7 +123,7 @@ public enum VoteQuorumFlags : uint
     LastManStanding = 8,
 
     /// <summary>
-    /// The option <c>auto_tie_breaker</c> is on, so if the cluster splits into equal halves, the half with a designated
+    /// The option <c>auto_tie_breaker</c> is on. If the cluster splits into equal halves, the half with a designated
     /// node stays quorate.
     /// </summary>
     AutoTieBreaker = 16,
@@ -143,8 +144,8 @@ public enum VoteQuorumFlags : uint
     DeviceCastsVote = 256,
 
     /// <summary>
-    /// The node's quorum device has the option <c>master_wins</c> on, so the side of a partition that gets the device's
-    /// vote is quorate, no matter how many nodes the other side has.
+    /// The node's quorum device has the option <c>master_wins</c> on. The side of a partition that gets the device's
+    /// vote is then quorate, no matter how many nodes the other side has.
     /// </summary>
     DeviceMasterWins = 512,
 

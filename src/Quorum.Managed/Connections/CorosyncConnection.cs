@@ -115,7 +115,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     /// </para>
     /// <para>
     /// A callback may use any member of the connection. If it calls <c>Dispatch</c>, the nested call handles the next
-    /// notifications, and the lists that were passed to the outer callback remain valid. If it calls <c>Dispose</c>, no
+    /// notifications. The lists that were passed to the outer callback remain valid. If it calls <c>Dispose</c>, no
     /// further callbacks are called, and <c>Dispatch</c> throws <see cref="ObjectDisposedException"/>.
     /// </para>
     /// <para>
@@ -200,9 +200,9 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
 
     /// <inheritdoc cref="Dispose()"/>
     /// <returns>
-    /// A task that completes when the connection is closed. If a call to <see cref="CpgConnection.JoinAsync"/> was
-    /// cancelled or timed out, the task also waits up to 5 s for corosync to undo that join. Your process can then exit
-    /// without leaving a dead member in the group.
+    /// A task that completes when the connection is closed. After a cancelled or timed-out
+    /// <see cref="CpgConnection.JoinAsync"/>, the task also waits up to 5 s for corosync to undo the join. Your process
+    /// can then exit without remaining listed as a member of the group.
     /// </returns>
     public async ValueTask DisposeAsync()
     {

@@ -13,7 +13,7 @@ public record CorosyncConnectionOptions
 
     /// <summary>
     /// The address at which to connect to corosync. Defaults to <see cref="QuorumEndpoint.Default"/>, which uses the
-    /// environment variable QUORUM_ENDPOINT, or finds corosync automatically if that variable is not set. Any other
+    /// environment variable QUORUM_ENDPOINT. If that variable is not set, corosync is found automatically. Any other
     /// endpoint that you set here overrides the variable.
     /// </summary>
     public QuorumEndpoint Endpoint { get; init; } = QuorumEndpoint.Default;
@@ -46,9 +46,9 @@ public record CorosyncConnectionOptions
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The size in bytes of each of the connection's three ring buffers in /dev/shm, which is also the limit for the
-    /// size of a message. Defaults to 64 KiB, except that a <see cref="QuorumMonitor"/> defaults to 12,328 bytes. Must
-    /// be between 12,328 bytes and 64 MiB.
+    /// The maximum size in bytes of a message. It is also the size of each of the connection's three ring buffers in
+    /// /dev/shm. Defaults to 64 KiB, or to 12,328 bytes for a <see cref="QuorumMonitor"/>. Must be between 12,328 bytes
+    /// and 64 MiB.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -81,17 +81,22 @@ public record CorosyncConnectionOptions
     /// Specify the user ids as this process sees them. Inside a user namespace, every user that is not mapped into the
     /// namespace appears as 65534, and that can include root.
     /// </para>
-    /// <para>
-    /// If root is not mapped, the client treats 65534 as root when it connects to an abstract socket. When it connects
-    /// to a socket in the file system, it trusts 65534 only if you add that id to this list. If you add it, you trust
-    /// everyone who can write to the socket's directory.
-    /// </para>
+    /// <para>If root is not mapped into the namespace, the kind of socket decides whether 65534 is trusted:</para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// On an abstract socket, the client treats 65534 as root.
+    /// </description></item>
+    /// <item><description>
+    /// On a socket in the file system, the client trusts 65534 only if you add it to this list. You then trust everyone
+    /// who can write to the socket's directory.
+    /// </description></item>
+    /// </list>
     /// </remarks>
     public IReadOnlyList<uint> AdditionalTrustedUids { get; init; } = [];
 
     /// <summary>
-    /// How a call waits for corosync's answer, for example by spinning or by sleeping. Defaults to
-    /// <see cref="WaitStrategy.Adaptive"/>.
+    /// How a call waits for corosync's answer, for example by spinning (checking in a busy loop) or by sleeping.
+    /// Defaults to <see cref="WaitStrategy.Adaptive"/>.
     /// </summary>
     public WaitStrategy WaitStrategy { get; init; } = WaitStrategy.Adaptive;
 

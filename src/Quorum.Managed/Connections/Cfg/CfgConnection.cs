@@ -16,9 +16,10 @@ namespace Quorum.Managed;
 /// <see cref="QuorumMonitor"/>.
 /// </para>
 /// <para>
-/// <see cref="GetNodeStatus"/>, <see cref="TrackStart"/> and <see cref="TrackStop"/> could crash corosync 2.x. So while
-/// connecting, the library checks the version once through cmap, corosync's configuration service. If corosync is
-/// version 2.x, or if cmap cannot be reached, these methods throw an exception instead of sending their request.
+/// <see cref="GetNodeStatus"/>, <see cref="TrackStart"/> and <see cref="TrackStop"/> could crash corosync 2.x. To
+/// prevent that, the library checks corosync's version once while connecting. For this check it uses cmap, corosync's
+/// configuration service. If corosync is version 2.x or cmap cannot be reached, these three methods send nothing and
+/// throw an exception.
 /// </para>
 /// <para>See protocol-docs/cfg.md in the repository.</para>
 /// </remarks>
@@ -87,8 +88,8 @@ public sealed class CfgConnection : CorosyncConnection
     /// <returns>The addresses, or <see langword="null"/> if corosync does not know the node.</returns>
     /// <remarks>
     /// <para>
-    /// corosync's answer has only one address family for all of a node's links. If one link uses IPv4 and another uses
-    /// IPv6, the address is wrong for each link whose family differs from that of the first link.
+    /// corosync's answer has only one address family for all of a node's links. That is the family of the first link,
+    /// IPv4 or IPv6. For each link of the other family, the address is wrong.
     /// </para>
     /// <para>Versions of corosync before 3.1.10 omit any address that begins with two zero bytes, such as ::1.</para>
     /// </remarks>
@@ -112,12 +113,12 @@ public sealed class CfgConnection : CorosyncConnection
     /// The id of the node. For this node, pass its actual id, because 0 does not stand for this node here.
     /// </param>
     /// <returns>
-    /// The status of the node. If the node is unknown, the result is <see langword="null"/> with corosync's knet
-    /// transport, and a status without links with any other transport.
+    /// The status of the node. For an unknown node, the result depends on corosync's network transport. With the knet
+    /// transport, it is <see langword="null"/>. With any other transport, it is a status without links.
     /// </returns>
     /// <exception cref="QuorumException">
-    /// corosync did not answer in time. This exception is also thrown, with <see cref="CorosyncError.NotSupported"/>,
-    /// if the request was not sent because corosync is or might be version 2.x.
+    /// corosync did not answer in time, or it is or might be version 2.x. In the second case, the request was not sent,
+    /// and the error is <see cref="CorosyncError.NotSupported"/>.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
     /// The connection has ended, because corosync stopped or violated the protocol.
@@ -153,8 +154,8 @@ public sealed class CfgConnection : CorosyncConnection
     /// </summary>
     /// <remarks>corosync does not wait for approval if it receives SIGTERM or if the shutdown is forced.</remarks>
     /// <exception cref="QuorumException">
-    /// corosync did not answer in time. This exception is also thrown, with <see cref="CorosyncError.NotSupported"/>,
-    /// if the request was not sent because corosync is or might be version 2.x.
+    /// corosync did not answer in time, or it is or might be version 2.x. In the second case, the request was not sent,
+    /// and the error is <see cref="CorosyncError.NotSupported"/>.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
     /// The connection has ended, because corosync stopped or violated the protocol.
@@ -220,13 +221,13 @@ public sealed class CfgConnection : CorosyncConnection
     /// </param>
     /// <remarks>
     /// <para>
-    /// If you call <see cref="TrackStop"/> or close the connection before all clients have replied, your refusal is
-    /// withdrawn, and corosync can shut down.
+    /// A refusal counts only while you stay subscribed. If you call <see cref="TrackStop"/> or close the connection
+    /// before all clients have replied, corosync can still shut down.
     /// </para>
     /// <para>
-    /// Do not reply after <see cref="TrackStop"/>, because that call has already counted as your approval. If you
-    /// approve after it, this method sends nothing and returns normally. If you refuse after it, the refusal is sent,
-    /// but it may arrive too late.
+    /// Do not reply once you have called <see cref="TrackStop"/>, because corosync has already counted that call as
+    /// your approval. A later approval is not sent, and this method returns normally. A later refusal is sent, but may
+    /// come too late to prevent the shutdown.
     /// </para>
     /// </remarks>
     /// <exception cref="InvalidOperationException">
@@ -238,7 +239,8 @@ public sealed class CfgConnection : CorosyncConnection
     /// error.
     /// </exception>
     /// <exception cref="QuorumException">
-    /// corosync did not answer in time. The reply is still sent, unless a newer shutdown request arrives first.
+    /// corosync did not confirm your reply in time. The connection still delivers the reply in the background. If a
+    /// newer shutdown request arrives before then, the reply is dropped.
     /// </exception>
     /// <exception cref="QuorumConnectionClosedException">
     /// The connection has ended, because corosync stopped or violated the protocol. This can be a normal result,
@@ -253,8 +255,16 @@ public sealed class CfgConnection : CorosyncConnection
     /// only if all clients that it asked approve.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the wait. The reply is still sent, unless a newer shutdown request arrives first. However, if the token
-    /// is already cancelled when you call this method, an approval is not sent, and you can reply again.
+    /// Cancels the wait, but not the reply, which the connection still delivers in the background. There are two
+    /// exceptions:
+    /// <list type="bullet">
+    /// <item><description>
+    /// If a newer shutdown request arrives before the reply is sent, the reply is dropped.
+    /// </description></item>
+    /// <item><description>
+    /// If the token is already cancelled when you call this method, an approval is not sent. You can then reply again.
+    /// </description></item>
+    /// </list>
     /// </param>
     /// <returns>A task that completes when corosync has accepted the reply.</returns>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>

@@ -25,15 +25,22 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
 
     /// <summary>
     /// The number that distinguishes this process from other members of the group on the same node. Defaults to
-    /// <see langword="null"/>, which uses the operating system's process id, or a random number if that id might not be
-    /// unique.
+    /// <see langword="null"/>, which normally uses the operating system's process id. If that id might not be unique, a
+    /// random number is used instead.
     /// </summary>
     /// <remarks>
-    /// <para>
-    /// The random number is greater than 2147483647. It is used if corosync runs in a PID namespace that this process
-    /// cannot see, or if a member on this node already uses the process id. It is also used if this process has
-    /// abandoned an earlier attempt to join the group, for example after a timeout.
-    /// </para>
+    /// <para>The random number is greater than 2147483647. It is used in these cases:</para>
+    /// <list type="bullet">
+    /// <item><description>
+    /// corosync runs in a PID namespace that this process cannot see.
+    /// </description></item>
+    /// <item><description>
+    /// A member on this node already uses the process id.
+    /// </description></item>
+    /// <item><description>
+    /// This process has abandoned an earlier attempt to join the group, for example after a timeout.
+    /// </description></item>
+    /// </list>
     /// <para>
     /// If you set a number that a member on this node already uses, joining fails with
     /// <see cref="CorosyncError.Exist"/>.
@@ -42,8 +49,9 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     public uint? ProcessId { get; init; }
 
     /// <summary>
-    /// The maximum size in bytes of a received message that arrives in fragments. Defaults to 16 MiB. Must be between
-    /// <see cref="CpgConnection.MaxMessageLength"/> (1,047,552 bytes) and 1 GiB.
+    /// The maximum size in bytes of a long message that this connection receives. A long message is one that its sender
+    /// had to split into fragments. Defaults to 16 MiB. Must be between <see cref="CpgConnection.MaxMessageLength"/>
+    /// (1,047,552 bytes) and 1 GiB.
     /// </summary>
     /// <remarks>
     /// Only programs that use libcpg send fragments, and they do so for messages longer than

@@ -25,23 +25,23 @@ public sealed record QuorumCallbacks
     /// </summary>
     /// <remarks>
     /// It is also called with the current state when you call <see cref="QuorumConnection.TrackStart"/> with
-    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-    /// <see cref="TrackFlags.ChangesOnly"/> alone.
+    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+    /// does not have this effect.
     /// </remarks>
     public QuorumChangedCallback? QuorumChanged { get; init; }
 
     /// <summary>Called when the cluster's membership changes. Defaults to <see langword="null"/>.</summary>
     /// <remarks>
     /// It is also called with the current membership when you call <see cref="QuorumConnection.TrackStart"/> with
-    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-    /// <see cref="TrackFlags.ChangesOnly"/> alone.
+    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+    /// does not have this effect.
     /// </remarks>
     public NodeListChangedCallback? NodeListChanged { get; init; }
 }
 
 /// <summary>
 /// A callback that receives the quorum state from <see cref="CorosyncConnection.Dispatch"/>, on a connection that uses
-/// model V1 (<c>quorum_v1_quorum_notification_fn_t</c>).
+/// model V1, the default interface of the quorum service (<c>quorum_v1_quorum_notification_fn_t</c>).
 /// </summary>
 /// <param name="connection">
 /// The connection that received the notification. The callback may read its <see cref="QuorumConnection.Context"/> and
@@ -52,7 +52,7 @@ public delegate void QuorumChangedCallback(QuorumConnection connection, QuorumCh
 
 /// <summary>
 /// A callback that receives the cluster's membership from <see cref="CorosyncConnection.Dispatch"/>, on a connection
-/// that uses model V1 (<c>quorum_v1_nodelist_notification_fn_t</c>).
+/// that uses model V1, the default interface of the quorum service (<c>quorum_v1_nodelist_notification_fn_t</c>).
 /// </summary>
 /// <param name="connection">
 /// The connection that received the notification. The callback may read its <see cref="QuorumConnection.Context"/> and
@@ -78,7 +78,7 @@ public sealed record QuorumCallbacksV0
 
 /// <summary>
 /// A callback that receives the quorum state from <see cref="CorosyncConnection.Dispatch"/>, on a connection that uses
-/// model V0 (<c>quorum_notification_fn_t</c>).
+/// model V0, the older interface of the quorum service (<c>quorum_notification_fn_t</c>).
 /// </summary>
 /// <param name="connection">
 /// The connection that received the notification. The callback may read its <see cref="QuorumConnection.Context"/> and

@@ -6,7 +6,8 @@ namespace Quorum.Managed;
 /// <summary>
 /// The base type of the notifications that a <see cref="QuorumConnection"/> receives after you call
 /// <see cref="QuorumConnection.TrackStart"/>. A notification is a <see cref="QuorumChanged"/> or a
-/// <see cref="NodeListChanged"/>. If the connection uses the older model V0, it is a <see cref="QuorumChangedV0"/>.
+/// <see cref="NodeListChanged"/>. On a connection that uses model V0, the older interface of the quorum service, it is
+/// a <see cref="QuorumChangedV0"/>.
 /// </summary>
 /// <remarks>Notifications are immutable, so you can keep them and share them between threads.</remarks>
 [JsonDerivedType(typeof(QuorumChanged))]
@@ -29,17 +30,17 @@ public abstract record QuorumNotification
 /// <remarks>
 /// <para>
 /// corosync also sends the current state when you call <see cref="QuorumConnection.TrackStart"/> with
-/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+/// does not have this effect.
 /// </para>
 /// <para>
-/// This notification usually follows a <see cref="NodeListChanged"/> with the same ring id, but not always, so compare
-/// the ring ids. A node can gain or lose quorum without a change of membership. A new membership can also begin before
+/// This notification usually follows a <see cref="NodeListChanged"/> with the same ring id. Compare the ring ids to be
+/// sure, because a node can gain or lose quorum without a change of membership. A new membership can also begin before
 /// the quorum state of the previous one is known.
 /// </para>
 /// <para>
-/// Only connections that use model V1 receive it. See quorum_model_initialize(3), and protocol-docs/quorum-messages.md
-/// in the repository.
+/// Only connections that use model V1, the default interface of the quorum service, receive this notification. See
+/// quorum_model_initialize(3), and protocol-docs/quorum-messages.md in the repository.
 /// </para>
 /// </remarks>
 public sealed record QuorumChanged(bool Quorate, RingId RingId, NodeList Members) : QuorumNotification;
@@ -58,14 +59,17 @@ public sealed record QuorumChanged(bool Quorate, RingId RingId, NodeList Members
 /// <remarks>
 /// <para>
 /// corosync also sends the current membership when you call <see cref="QuorumConnection.TrackStart"/> with
-/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+/// does not have this effect.
 /// </para>
 /// <para>
 /// A node that leaves and returns within corosync's totem token timeout is listed in both <see cref="Joined"/> and
 /// <see cref="Left"/>.
 /// </para>
-/// <para>Only connections that use model V1 receive this notification. See quorum_model_initialize(3).</para>
+/// <para>
+/// Only connections that use model V1, the default interface of the quorum service, receive this notification. See
+/// quorum_model_initialize(3).
+/// </para>
 /// </remarks>
 public sealed record NodeListChanged(RingId RingId, NodeList Members, NodeList Joined, NodeList Left)
     : QuorumNotification;

@@ -19,8 +19,8 @@ public sealed record VoteQuorumCallbacks
     /// </summary>
     /// <remarks>
     /// It is also called with the current state when you call <see cref="VoteQuorumConnection.TrackStart"/> with
-    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-    /// <see cref="TrackFlags.ChangesOnly"/> alone.
+    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+    /// does not have this effect.
     /// </remarks>
     public VoteQuorumChangedCallback? QuorumChanged { get; init; }
 
@@ -36,8 +36,8 @@ public sealed record VoteQuorumCallbacks
     /// </summary>
     /// <remarks>
     /// It is also called with the current membership when you call <see cref="VoteQuorumConnection.TrackStart"/> with
-    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-    /// <see cref="TrackFlags.ChangesOnly"/> alone.
+    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+    /// does not have this effect.
     /// </remarks>
     public VoteQuorumNodeListCallback? NodeListChanged { get; init; }
 }

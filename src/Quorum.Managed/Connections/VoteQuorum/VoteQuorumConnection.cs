@@ -12,7 +12,7 @@ namespace Quorum.Managed;
 /// <para>
 /// This class is intended for tools that show votes. To find out whether this node may act, use
 /// <see cref="QuorumMonitor"/>. While the membership is changing, votequorum still answers with the values from before
-/// the change, so it can wrongly report that the node is quorate. The quorum service, by contrast, does not answer
+/// the change. So it can wrongly report that the node is quorate. The quorum service, by contrast, does not answer
 /// until the change is complete.
 /// </para>
 /// <para>Notifications require corosync 2.4.0 or newer, because older versions use a different message format.</para>
@@ -40,8 +40,8 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// <returns>The new connection. Dispose it when you no longer need it.</returns>
     /// <exception cref="QuorumConnectException">
     /// corosync is not running, refused this user or did not answer in time, or its shared memory cannot be accessed.
-    /// If corosync.conf lacks <c>provider: corosync_votequorum</c>, the service does not exist, and connecting fails as
-    /// if corosync were not running.
+    /// The service exists only if corosync.conf contains the line "provider: corosync_votequorum". Without that line,
+    /// connecting fails as if corosync were not running.
     /// </exception>
     /// <exception cref="ArgumentException">One of the options has an invalid value.</exception>
     public static VoteQuorumConnection Connect(VoteQuorumConnectionOptions? options = null) =>
@@ -91,9 +91,9 @@ public sealed class VoteQuorumConnection : CorosyncConnection
     /// A number of your choice, which corosync includes in each notification. Defaults to 0.
     /// </param>
     /// <exception cref="QuorumRefusedException">
-    /// The connection is already tracking (<see cref="CorosyncError.Exist"/>). If you passed
-    /// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, corosync still sends the current state
-    /// again, with the new <paramref name="context"/>. Notifications of later changes keep the original context.
+    /// The connection is already tracking (<see cref="CorosyncError.Exist"/>). Notifications of later changes keep the
+    /// context of the first call. With <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, the
+    /// refused call still makes corosync send the current state, with the new <paramref name="context"/>.
     /// </exception>
     /// <exception cref="QuorumException">
     /// corosync did not answer within <see cref="CorosyncConnectionOptions.RequestTimeout"/>.

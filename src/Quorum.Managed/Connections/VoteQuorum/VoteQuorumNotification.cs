@@ -16,7 +16,9 @@ public abstract record VoteQuorumNotification
 {
     private protected VoteQuorumNotification(ulong context) => Context = context;
 
-    /// <summary>The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.</summary>
+    /// <summary>
+    /// The number that you chose as the context when you called <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// </summary>
     public ulong Context { get; }
 }
 
@@ -27,8 +29,8 @@ public abstract record VoteQuorumNotification
 /// <remarks>
 /// <para>
 /// corosync also sends the current state when you call <see cref="VoteQuorumConnection.TrackStart"/> with
-/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+/// does not have this effect.
 /// </para>
 /// <para>
 /// This notification has no ring id. Take the ring id from the preceding <see cref="VoteQuorumNodeListChanged"/>. See
@@ -39,7 +41,7 @@ public sealed record VoteQuorumChanged : VoteQuorumNotification
 {
     /// <summary>Creates a notification of the quorum state.</summary>
     /// <param name="context">
-    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// The number that you chose as the context when you called <see cref="VoteQuorumConnection.TrackStart"/>.
     /// </param>
     /// <param name="quorate">Whether this node is quorate.</param>
     /// <param name="nodes">All nodes that corosync knows, and the quorum device if there is one.</param>
@@ -82,7 +84,7 @@ public sealed record VoteQuorumExpectedVotesChanged : VoteQuorumNotification
 {
     /// <summary>Creates a notification that the number of expected votes was set.</summary>
     /// <param name="context">
-    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// The number that you chose as the context when you called <see cref="VoteQuorumConnection.TrackStart"/>.
     /// </param>
     /// <param name="expectedVotes">The new number of expected votes.</param>
     public VoteQuorumExpectedVotesChanged(ulong context, uint expectedVotes)
@@ -97,8 +99,8 @@ public sealed record VoteQuorumExpectedVotesChanged : VoteQuorumNotification
 /// <remarks>
 /// <para>
 /// corosync also sends the current membership when you call <see cref="VoteQuorumConnection.TrackStart"/> with
-/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>, but not with
-/// <see cref="TrackFlags.ChangesOnly"/> alone.
+/// <see cref="TrackFlags.Current"/> or <see cref="TrackFlags.Changes"/>. <see cref="TrackFlags.ChangesOnly"/> alone
+/// does not have this effect.
 /// </para>
 /// <para>
 /// This notification arrives before the <see cref="VoteQuorumChanged"/> for the same membership. See
@@ -109,7 +111,7 @@ public sealed record VoteQuorumNodeListChanged : VoteQuorumNotification
 {
     /// <summary>Creates a notification of the cluster's membership.</summary>
     /// <param name="context">
-    /// The context value that was passed to <see cref="VoteQuorumConnection.TrackStart"/>.
+    /// The number that you chose as the context when you called <see cref="VoteQuorumConnection.TrackStart"/>.
     /// </param>
     /// <param name="ringId">The id of the membership.</param>
     /// <param name="members">The nodes in the membership.</param>
