@@ -33,11 +33,11 @@ internal sealed class ConnectionArguments
     private readonly Option<int?> _maxMessageSize = ParsedOption.Number(
         "--max-message-size",
         "BYTES",
-        "The size in bytes of each of the three ring buffers that a connection to corosync has in /dev/shm. Default: " +
-        $"{Defaults.MaxMessageSize}, but {WireLimits.MinMaxMessageSize} for the connection that the wait and exec " +
-        "commands and the gateway use to watch the quorum state. Must be between " +
-        $"{WireLimits.MinMaxMessageSize} and {LargestMessageSize}. " +
-        "Connections for configuration keys, leases and elections may use another size.",
+        "The size in bytes of each ring buffer in /dev/shm. A connection to corosync has three of these buffers. " +
+        $"Must be between {WireLimits.MinMaxMessageSize} and {LargestMessageSize}. Default: " +
+        $"{Defaults.MaxMessageSize}. \"quorum wait\", \"quorum exec\" and quorum-gateway watch the quorum state with " +
+        $"a smaller default, {WireLimits.MinMaxMessageSize}. Connections that are used for corosync's configuration, " +
+        "leases or elections may have a different size.",
         WireLimits.MinMaxMessageSize,
         LargestMessageSize);
 

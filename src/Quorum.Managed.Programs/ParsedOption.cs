@@ -78,16 +78,17 @@ internal static class ParsedOption
     // The monitor has the same limits as these two options.
     public static Option<TimeSpan?> MaxStaleness() => Duration(
         "--max-staleness",
-        "The maximum age of corosync's last answer. If that answer is older, the quorum state counts as unknown. " +
-        $"Default: {QuorumMonitorOptions.DefaultMaxStaleness.AsArgument()}. It is safest to stay below twice " +
-        "corosync's token timeout (totem.token).",
+        "How long corosync may go without answering before the quorum state counts as unknown. Default: " +
+        $"{QuorumMonitorOptions.DefaultMaxStaleness.AsArgument()}. The safest values are less than twice corosync's " +
+        "token timeout (totem.token).",
         TimeSpan.FromMilliseconds(10),
         TimeSpan.FromHours(1));
 
     public static Option<TimeSpan?> LeaseMargin(string mode) => Duration(
         "--lease-margin",
-        $"With {mode}: the safety margin of the lease. The lease is this much shorter than corosync's consensus " +
-        $"timeout would allow. Default: {new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
+        $"With {mode}: how much earlier the lease expires, as a safety margin. The margin is subtracted from the " +
+        "longest lease that corosync's consensus timeout allows. Default: " +
+        $"{new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1));
 

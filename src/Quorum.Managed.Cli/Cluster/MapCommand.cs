@@ -18,7 +18,8 @@ internal sealed class MapCommand(
 
     public static Command Create(CommandHost host)
     {
-        Command command = new("map", "Show the keys of corosync's configuration map, with their values.");
+        Command command = new(
+            "map", "Show corosync's settings and run-time state (its configuration map) as keys and values.");
         Argument<string> prefix = new("PREFIX")
         {
             Description = "Show only the keys that begin with this text. Default: all keys.",
@@ -37,9 +38,9 @@ internal sealed class MapCommand(
         };
         Option<bool> follow = new("--follow")
         {
-            Description = "After listing the keys, print each change until Ctrl-C or another signal stops the command. "
-                + "With --stats, only new and deleted keys are reported, unless PREFIX is the full name of one key. In "
-                + "that case, changes of its value are reported too.",
+            Description = "After listing the keys, print each change until Ctrl-C or another signal stops the "
+                + "command. With --stats, only new and deleted keys are reported. To follow the value of one "
+                + "statistic too, give its full key as PREFIX.",
         };
         command.Add(prefix);
         command.Add(stats);

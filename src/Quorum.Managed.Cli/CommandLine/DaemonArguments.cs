@@ -37,9 +37,9 @@ internal sealed class DaemonArguments
     {
         DaemonArguments arguments = new(
             command,
-            "How long to wait for quorum (with --leader, for leadership) before giving up. Write a duration such as "
-            + "500ms, 5s or 2m, or a number of seconds. Default: no limit. With exec, the limit applies only to the "
-            + "first start of CMD.",
+            "How long to wait for quorum before giving up. With --leader, this is how long to wait for leadership. "
+            + "Write a duration such as 500ms, 5s or 2m, or a number of seconds. Default: no limit. In \"quorum "
+            + "exec\", the limit applies only until your command starts for the first time.",
             true);
         arguments._json.Hidden = !printsJson;
         return arguments;
@@ -75,11 +75,11 @@ internal sealed class MonitorArguments
 
     private readonly Option<TimeSpan?> _recovery = ParsedOption.Duration(
         "--recovery-settle",
-        "How long to wait before trusting corosync's answer \"quorate\" again, after corosync has not answered for "
-        + "longer than --max-staleness. Its first answers after such a stall can be outdated. By default, the answer "
-        + "is trusted once corosync's own statistics show no recent stall. If they cannot be read, the default is a "
-        + "wait slightly longer than corosync's token and consensus timeouts together. With exec --strict, the default "
-        + "is to wait only for a new lease.",
+        "How long to wait after a stall of corosync before trusting its answer \"quorate\" again. A stall means that "
+        + "corosync has not answered for longer than --max-staleness. Its first answers after a stall can be "
+        + "outdated. By default, the wait ends once corosync's own statistics show no recent stall. If the statistics "
+        + "cannot be read, the default wait is slightly longer than corosync's token and consensus timeouts together. "
+        + "In \"quorum exec --strict\", the default is to wait only for a new lease.",
         TimeSpan.Zero,
         TimeSpan.FromHours(1));
 

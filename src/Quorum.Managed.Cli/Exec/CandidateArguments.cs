@@ -7,23 +7,24 @@ internal sealed class CandidateArguments
 {
     private readonly Option<LeaderSource?> _source = ParsedOption.Choice(
         "--leader-source",
-        "With --leader: who chooses the leader. Use the same value on all nodes. Default: automatic, which leaves the "
-        + "choice to Pacemaker if Pacemaker is running or corosync.conf has two_node: 1, and otherwise holds an "
-        + "election. With --lease-duration, automatic always holds an election. If the cluster has Pacemaker, use "
-        + "pacemaker, because automatic can elect a second leader while Pacemaker is stopped and the first leader is "
-        + "cut off.",
+        "With --leader: who chooses the leader. Use the same value on all nodes. With \"pacemaker\", Pacemaker "
+        + "chooses. With \"election\", the exec processes elect the leader. The default, \"automatic\", uses "
+        + "Pacemaker if it is running or if corosync.conf has \"two_node: 1\". Otherwise it holds an election. "
+        + "Setting --lease-duration always selects an election. Warning: if the cluster has Pacemaker, use "
+        + "\"pacemaker\". While Pacemaker is stopped, \"automatic\" can elect a second leader if the first one is cut "
+        + "off.",
         ("automatic", LeaderSource.Automatic),
         ("pacemaker", LeaderSource.Pacemaker),
         ("election", LeaderSource.Election));
 
     private readonly Option<TimeSpan?> _duration = ParsedOption.Duration(
         "--lease-duration",
-        "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. With 15s on "
-        + "three nodes, CMD keeps running when another node dies, but replacing a dead leader takes longer. Setting "
-        + "any value selects an election instead of Pacemaker, so this option cannot be combined with --leader-source "
-        + "pacemaker. To avoid two leaders, use the same value on all nodes, "
-        + "and set or change it only while all nodes are members. Default: corosync's consensus timeout, which also "
-        + "applies if your value is shorter. At most 10m.",
+        "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. For "
+        + "example, 15s on three nodes keeps CMD running when another node dies. In return, replacing a dead leader "
+        + "takes longer. Default: corosync's consensus timeout. A shorter value is raised to that timeout. The "
+        + "maximum is 10m. To avoid two leaders, use the same value on all nodes. Set or change it only while all "
+        + "nodes are members of the cluster. This option selects an election instead of Pacemaker, so it cannot be "
+        + "combined with --leader-source pacemaker.",
         TimeSpan.Zero,
         LeaderElectionOptions.MaxLeaseDuration);
 
