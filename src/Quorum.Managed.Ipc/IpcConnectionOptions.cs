@@ -135,8 +135,8 @@ public enum WaitStrategy
     /// A call sleeps in the kernel. With shared memory it waits on a futex, and with sockets it waits in ppoll(2).
     /// </para>
     /// <para>
-    /// With sockets, a call that spins uses as much processor time as a call of libquorum, which sleeps, or up to a
-    /// third more. The reason is that corosync itself always sleeps between two calls.
+    /// With sockets, corosync itself always sleeps between two calls. Spinning then uses as much processor time as
+    /// libquorum needs to sleep and wake up. It can use up to a third more.
     /// </para>
     /// </remarks>
     Adaptive = 1,

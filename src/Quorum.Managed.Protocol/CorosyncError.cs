@@ -46,7 +46,7 @@ public enum CorosyncError
     /// </summary>
     BadHandle = 9,
 
-    /// <summary>The operation is not possible now, because something that it needs is in use (CS_ERR_BUSY).</summary>
+    /// <summary>The operation is not possible now, because corosync or a resource is busy (CS_ERR_BUSY).</summary>
     Busy = 10,
 
     /// <summary>The caller is not permitted to connect or to perform this operation (CS_ERR_ACCESS).</summary>

@@ -10,7 +10,7 @@ internal sealed class CandidateArguments
         "With --leader: who chooses the leader. Use the same value on all nodes. With \"pacemaker\", Pacemaker "
         + "chooses. With \"election\", the exec processes elect the leader. The default, \"automatic\", uses "
         + "Pacemaker if it is running or if corosync.conf has \"two_node: 1\". Otherwise it holds an election. "
-        + "Setting --lease-duration always selects an election. Warning: if the cluster has Pacemaker, use "
+        + "With --lease-duration, \"automatic\" always holds an election. Warning: if the cluster has Pacemaker, use "
         + "\"pacemaker\". While Pacemaker is stopped, \"automatic\" can elect a second leader if the first one is cut "
         + "off.",
         ("automatic", LeaderSource.Automatic),

@@ -27,7 +27,7 @@ public sealed record SimulatedQuorum
     public bool TwoNode { get; init; }
 
     /// <summary>
-    /// Whether a node must see all other nodes at the same time before it first becomes quorate. Defaults to
+    /// Whether a node must see all other nodes at the same time before it becomes quorate. Defaults to
     /// <see langword="null"/>, which turns this option on only if <see cref="TwoNode"/> is set.
     /// </summary>
     /// <remarks>

@@ -115,8 +115,9 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     /// </para>
     /// <para>
     /// A callback may use any member of the connection. If it calls <c>Dispatch</c>, the nested call handles the next
-    /// notifications. The lists that were passed to the outer callback remain valid. If it calls <c>Dispose</c>, no
-    /// further callbacks are called, and <c>Dispatch</c> throws <see cref="ObjectDisposedException"/>.
+    /// notifications. The lists that were passed to the outer callback remain valid. If a callback calls
+    /// <c>Dispose</c>, no further callbacks are called, and <c>Dispatch</c> throws
+    /// <see cref="ObjectDisposedException"/>.
     /// </para>
     /// <para>
     /// If a callback throws an exception, <c>Dispatch</c> passes it on to its caller unchanged. The notification counts

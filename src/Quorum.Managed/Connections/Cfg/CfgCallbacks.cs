@@ -34,7 +34,7 @@ public delegate void ShutdownRequestedCallback(CfgConnection connection, TestShu
 /// <summary>
 /// A notification that someone has asked corosync on this node to shut down, and that corosync is waiting for your
 /// approval. Reply exactly once with <see cref="CfgConnection.ReplyToShutdown"/>. If you do not reply in time, corosync
-/// keeps running. Only a forced shutdown goes ahead without your approval.
+/// keeps running. A forced shutdown does not need your approval.
 /// </summary>
 /// <param name="Flags">The kind of shutdown that was requested.</param>
 /// <remarks>

@@ -222,7 +222,7 @@ public sealed class CfgConnection : CorosyncConnection
     /// <remarks>
     /// <para>
     /// A refusal counts only while you stay subscribed. If you call <see cref="TrackStop"/> or close the connection
-    /// before all clients have replied, corosync can still shut down.
+    /// before all clients have replied, your refusal is withdrawn. corosync can then shut down.
     /// </para>
     /// <para>
     /// Do not reply once you have called <see cref="TrackStop"/>, because corosync has already counted that call as
