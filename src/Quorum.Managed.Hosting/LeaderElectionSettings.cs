@@ -27,18 +27,18 @@ public sealed class LeaderElectionSettings
     public LeaderSource Source { get; set; }
 
     /// <summary>
-    /// How long an elected leader remains the leader while it hears nothing from the cluster. Must be greater than zero
-    /// and at most ten minutes, or <see langword="null"/>. Defaults to <see langword="null"/>, which uses corosync's
-    /// consensus timeout, but at most 5 s. That timeout is 4.4 s on three nodes at default timing.
+    /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting any value makes
+    /// the processes elect the leader, even if Pacemaker is running. Set or change it only while all nodes are members
+    /// of the cluster, or two processes can lead at once. Must be greater than zero and at most ten minutes, or
+    /// <see langword="null"/>. Defaults to <see langword="null"/>, which uses corosync's consensus timeout, but at most
+    /// 5 s. That timeout is 4.4 s on three nodes at default timing.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// Setting any value makes the processes elect the leader, even if Pacemaker is running. So the value must be
-    /// <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>.
+    /// The value must be <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>.
     /// </para>
     /// <para>
-    /// Set or change the value only while all nodes are members of the cluster. Otherwise two processes can lead at the
-    /// same time. Use the same value in all processes.
+    /// Use the same value in all processes.
     /// </para>
     /// <para>
     /// For help with choosing a value, see <see cref="LeaderElectionOptions.LeaseDuration"/>.
@@ -91,7 +91,7 @@ public sealed class LeaderElectionSettings
     /// How long the library waits before it ends the process, when a background service's work fails to stop after
     /// leadership is lost. Defaults to 1 s. Must be between zero and one day, or
     /// <see cref="Timeout.InfiniteTimeSpan"/>. For an infinite delay, write <c>"never"</c> as the value in a
-    /// configuration file.
+    /// configuration file. The work can then keep running while another leader takes over.
     /// </summary>
     /// <remarks>
     /// <para>

@@ -141,8 +141,9 @@ public sealed class QuorumMonitorSettings
 
     /// <summary>
     /// How long the monitor waits before it reports quorum again after corosync has hung. A hang means that corosync
-    /// has not answered for longer than <see cref="MaxStaleness"/>. Defaults to <see langword="null"/>, which lets the
-    /// monitor decide when corosync can be trusted again. Must be between zero and one hour.
+    /// has not answered for longer than <see cref="MaxStaleness"/>. Too short a wait can make the monitor report quorum
+    /// wrongly. Defaults to <see langword="null"/>, which lets the monitor decide when corosync can be trusted again.
+    /// Must be between zero and one hour.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -195,7 +196,8 @@ public sealed class QuorumMonitorSettings
     /// <summary>
     /// How long the library waits before it ends the process, when a background service's work fails to stop after
     /// quorum is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>.
-    /// For an infinite delay, write <c>"never"</c> as the value in a configuration file.
+    /// For an infinite delay, write <c>"never"</c> as the value in a configuration file. The work can then keep running
+    /// while another node takes over.
     /// </summary>
     /// <remarks>
     /// <para>

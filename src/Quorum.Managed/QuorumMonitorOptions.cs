@@ -103,9 +103,9 @@ public sealed record QuorumMonitorOptions
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A fixed time for which the monitor distrusts corosync's answers after corosync has been unresponsive. Defaults
-    /// to <see langword="null"/>, which lets <see cref="Assurance"/> decide when corosync can be trusted again. Must be
-    /// between zero and one hour.
+    /// A fixed time that the monitor waits before it reports quorum again, after corosync has been unresponsive. Too
+    /// short a time can make it report quorum wrongly. Defaults to <see langword="null"/>, which lets
+    /// <see cref="Assurance"/> decide when corosync can be trusted again. Must be between zero and one hour.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -129,11 +129,12 @@ public sealed record QuorumMonitorOptions
     /// <para>Setting a value has two risks:</para>
     /// <list type="bullet">
     /// <item><description>
-    /// A value shorter than the two timeouts together can make the monitor trust an outdated answer.
+    /// The monitor can trust an outdated answer if the value is shorter than corosync's totem token timeout plus its
+    /// consensus timeout.
     /// </description></item>
     /// <item><description>
-    /// The monitor overlooks a pause that ended while it was disconnected. Reconnecting alone, as after a restart of
-    /// corosync, does not start the wait.
+    /// With any value, the monitor overlooks a pause that ended while it was disconnected. Reconnecting alone, as after
+    /// a restart of corosync, does not start the wait.
     /// </description></item>
     /// </list>
     /// </remarks>

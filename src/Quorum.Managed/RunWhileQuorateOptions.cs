@@ -61,8 +61,8 @@ public sealed record RunWhileQuorateOptions
     /// <remarks>
     /// <para>
     /// Your work is cancelled as soon as the time left on the lease drops to the grace period (<see cref="Grace"/>). A
-    /// lease is short, so the grace period has an upper limit and cannot be infinite. The limit grows with corosync's
-    /// timeouts.
+    /// lease is short, so the grace period has an upper limit and cannot be infinite. The limit is the time left on a
+    /// lease just before each renewal. It grows with corosync's timeouts.
     /// </para>
     /// <para>
     /// The default grace period is always short enough. If you set one that is too long,
