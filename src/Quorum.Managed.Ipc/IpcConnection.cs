@@ -74,9 +74,9 @@ public sealed class IpcConnection : IDisposable
     /// event or report that the connection has ended.
     /// </summary>
     /// <remarks>
-    /// The connection itself does not use this handle, so you may close it or keep a reference to it. The property
-    /// returns the same handle each time, or a new handle if you have closed the previous one. <see cref="Dispose"/>
-    /// closes the handle without waiting for your references to be released.
+    /// The connection itself does not use this handle, so closing it does not harm the connection. The property returns
+    /// the same handle each time, or a new handle if you have closed the previous one. <see cref="Dispose"/> closes the
+    /// handle, and does not wait even if you still hold it with <c>DangerousAddRef</c>.
     /// </remarks>
     /// <exception cref="IpcException">This process has reached its limit of open files.</exception>
     /// <exception cref="ObjectDisposedException">The connection was disposed.</exception>

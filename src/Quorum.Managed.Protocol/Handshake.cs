@@ -51,7 +51,7 @@ public readonly record struct ConnectRequest(uint MaxMessageSize)
 /// </remarks>
 public sealed record ConnectResponse
 {
-    /// <summary>The size of the message in bytes. It is the same if the server refuses the connection.</summary>
+    /// <summary>The size of the message in bytes, whether the server accepts or refuses the connection.</summary>
     public const int Size = WireLimits.ConnectResponseSize;
 
     private const string Message = "connect response";

@@ -96,8 +96,8 @@ public interface IQuorumMonitor
     /// <returns>A task that completes when the operation may begin.</returns>
     /// <exception cref="InvalidOperationException">
     /// The monitor is a <see cref="QuorumMonitor"/> that does not use <see cref="QuorumAssurance.Leased"/>. Also thrown
-    /// if <paramref name="step"/> is too long for this cluster's leases. The operation must fit into the time that a
-    /// lease still has left when it is due for renewal.
+    /// if <paramref name="step"/> is too long for this cluster's leases. A lease has the least time left just before it
+    /// is renewed, and <paramref name="step"/> must be shorter than that.
     /// </exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="step"/> is negative.</exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>

@@ -26,8 +26,8 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// the version from cmap, and takes about as long as making one connection.
     /// </para>
     /// <para>
-    /// The check makes connecting fail with <see cref="CorosyncError.NotSupported"/> in two cases, without requesting
-    /// V1:
+    /// Unless you skip the check, V1 is not requested in these two cases, and connecting fails with
+    /// <see cref="CorosyncError.NotSupported"/>:
     /// </para>
     /// <list type="bullet">
     /// <item><description>cmap cannot be reached.</description></item>
@@ -36,7 +36,7 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// </description></item>
     /// </list>
     /// <para>
-    /// Normally, your process remembers the result until corosync restarts. In most containers, it cannot see
+    /// Normally, your process remembers the result until corosync restarts. In most containers, the library cannot see
     /// corosync's process, so it repeats the check for every connection.
     /// </para>
     /// <para>

@@ -42,9 +42,9 @@ public sealed record QuorumMonitorOptions
     /// node has lost quorum. A smaller value is safer, but makes the state unknown more often on a busy machine.
     /// </para>
     /// <para>
-    /// Keep the value below twice corosync's totem token timeout (<c>totem.token</c>). A hang of corosync then makes
-    /// the state unknown before the other nodes can form a quorate membership without this node. That timeout defaults
-    /// to 3 s, or to 1 s before corosync 3.1.
+    /// Keep the value below twice corosync's totem token timeout (<c>totem.token</c>), which defaults to 3 s, or to 1 s
+    /// before corosync 3.1. If corosync hangs, the state then becomes unknown before the other nodes can form a quorate
+    /// membership without this node.
     /// </para>
     /// <para>With a quorum device, the right value depends on corosync's version:</para>
     /// <list type="bullet">
@@ -53,8 +53,8 @@ public sealed record QuorumMonitorOptions
     /// default timeouts, use 5 s. See docs/monitor.md, "Quorum device", in the repository.
     /// </description></item>
     /// <item><description>
-    /// With an older corosync, keep the value short. The monitor cannot see that the device has yet to vote, and can
-    /// keep reporting quorum for this long.
+    /// With an older corosync, keep the value short. The monitor cannot tell that the device's vote is still pending,
+    /// and can keep reporting quorum for this long.
     /// </description></item>
     /// </list>
     /// </remarks>
@@ -95,9 +95,9 @@ public sealed record QuorumMonitorOptions
     /// clocks that run at different rates, and for the time that this process needs to react when the lease expires.
     /// </para>
     /// <para>
-    /// A larger margin leaves your work less time to stop, and lengthens the interruption when another node fails. If
-    /// the margin leaves too little time for a lease, the state is <see cref="QuorumState.Unknown"/>, and
-    /// <see cref="QuorumSnapshot.Error"/> explains why.
+    /// A larger margin makes each lease shorter, and so lowers the longest grace period that strict work can have. It
+    /// also lengthens the interruption when another node fails. If the margin leaves too little time for a lease, the
+    /// state is <see cref="QuorumState.Unknown"/>, and <see cref="QuorumSnapshot.Error"/> explains why.
     /// </para>
     /// </remarks>
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);

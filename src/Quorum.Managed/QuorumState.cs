@@ -110,8 +110,8 @@ public enum QuorumUnknownReason
 public enum QuorumBasis
 {
     /// <summary>
-    /// The monitor relies on corosync's answer alone, because it needed no further check. This is also the value
-    /// whenever the state is not <see cref="QuorumState.Quorate"/>.
+    /// The monitor reports quorum on corosync's answer alone, without having verified that answer. This is also the
+    /// value whenever the state is not <see cref="QuorumState.Quorate"/>.
     /// </summary>
     None = 0,
 

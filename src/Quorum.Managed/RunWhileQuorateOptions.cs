@@ -70,7 +70,7 @@ public sealed record RunWhileQuorateOptions
     /// states the limit.
     /// </para>
     /// <para>
-    /// Do not run the process under a CPU limit, such as a container's, that your work can reach. When the process
+    /// If the process has a CPU limit, as in a container, make sure that your work stays below it. When the process
     /// reaches the limit, this library is throttled too, and could cancel the work too late.
     /// </para>
     /// </remarks>

@@ -40,7 +40,7 @@ internal sealed class MapCommand(
         {
             Description = "After listing the keys, print each change until Ctrl-C or another signal stops the "
                 + "command. With --stats, only new and deleted keys are reported. To follow the value of one "
-                + "statistic too, give its full key as PREFIX.",
+                + "statistic too, pass its full key as the argument.",
         };
         command.Add(prefix);
         command.Add(stats);

@@ -192,8 +192,8 @@ public readonly record struct ModelGetTypeRequest(QuorumModel Model) : IWireRequ
 public enum QuorumModel
 {
     /// <summary>
-    /// The connection receives one notification for each change, as with quorum_initialize(3). The notification has
-    /// only the sequence number of the ring id. Every version of corosync supports this model.
+    /// The connection receives one notification for each change, as with quorum_initialize(3). The ring id in the
+    /// notification has a sequence number, but no node id. Every version of corosync supports this model.
     /// </summary>
     V0 = 0,
 

@@ -91,7 +91,8 @@ public readonly record struct GetInfoResponse(CorosyncError Error, VoteQuorumInf
 
 /// <summary>
 /// A request that subscribes to the events of corosync's votequorum service. It corresponds to
-/// votequorum_trackstart(3). If the flags ask for the current state, corosync sends those events before the response.
+/// votequorum_trackstart(3). If the flags ask for the current state, the events that report that state arrive before
+/// the response.
 /// </summary>
 /// <param name="Context">A value of your choice, which corosync includes in each event.</param>
 /// <param name="Flags">

@@ -177,9 +177,9 @@ public sealed class SimulatedCluster
     /// records the pause in its statistics, under <c>stats.schedmiss.0</c>.
     /// </para>
     /// <para>
-    /// Real corosync notices by itself that the membership has changed, and a monitor relies on that. The delay is
-    /// usually at most corosync's consensus timeout, but can be one totem token timeout longer. A frozen node does not
-    /// notice until you call <see cref="Thaw"/>.
+    /// A frozen node reports its old state until you call <see cref="Thaw"/>. Real corosync corrects its state by
+    /// itself, and a monitor relies on that. It usually does so within its consensus timeout, but can take one totem
+    /// token timeout longer.
     /// </para>
     /// <para>
     /// While real corosync is suspended, it does not answer at all. To simulate that too, inject
