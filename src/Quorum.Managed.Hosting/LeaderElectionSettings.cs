@@ -100,8 +100,8 @@ public sealed class LeaderElectionSettings
     /// ends the process with exit code 1.
     /// </para>
     /// <para>
-    /// During a planned stop, the work can get more time. The delay begins only when leadership is lost or about to
-    /// end, or when the host's <c>ShutdownTimeout</c> has passed.
+    /// When the host shuts down normally, the work may keep running beyond its grace period, until the host's
+    /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if leadership is lost or about to end.
     /// </para>
     /// <para>
     /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake

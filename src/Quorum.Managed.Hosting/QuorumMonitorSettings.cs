@@ -206,8 +206,9 @@ public sealed class QuorumMonitorSettings
     /// ends the process with exit code 1.
     /// </para>
     /// <para>
-    /// During a planned stop, the work can get more time. The delay begins only when quorum is lost, when the lease is
-    /// about to end, or when the host's <c>ShutdownTimeout</c> has passed.
+    /// When the host shuts down normally, the work may keep running beyond its grace period, until the host's
+    /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if quorum is lost or the lease is
+    /// about to end.
     /// </para>
     /// <para>
     /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake

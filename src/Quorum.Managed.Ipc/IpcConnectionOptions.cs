@@ -54,7 +54,10 @@ public sealed record IpcConnectionOptions
     /// only a server that runs as root or as this process's own user.
     /// </summary>
     /// <remarks>
-    /// <para>If the server runs as one of these users, that user may also own the connection's files.</para>
+    /// <para>
+    /// The client also checks who owns the connection's shared-memory files. If the server runs as one of these users,
+    /// the client accepts that user as the owner.
+    /// </para>
     /// <para>
     /// Specify the ids as they appear in this process's user namespace. There, 65534 stands for every user that is not
     /// mapped into the namespace. If root is not mapped, the client treats 65534 as root when it connects to an

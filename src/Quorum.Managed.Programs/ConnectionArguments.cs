@@ -35,9 +35,9 @@ internal sealed class ConnectionArguments
         "BYTES",
         "The size in bytes of each ring buffer in /dev/shm. A connection to corosync has three of these buffers. " +
         $"Must be between {WireLimits.MinMaxMessageSize} and {LargestMessageSize}. Default: " +
-        $"{Defaults.MaxMessageSize}. \"quorum wait\", \"quorum exec\" and quorum-gateway watch the quorum state with " +
-        $"a smaller default, {WireLimits.MinMaxMessageSize}. Connections that are used for corosync's configuration, " +
-        "leases or elections may have a different size.",
+        $"{Defaults.MaxMessageSize}, or {WireLimits.MinMaxMessageSize} for \"quorum wait\", \"quorum exec\" and " +
+        "quorum-gateway. Additional connections, which read corosync's configuration or serve leases and elections, " +
+        "may use another size, even if you set this option.",
         WireLimits.MinMaxMessageSize,
         LargestMessageSize);
 

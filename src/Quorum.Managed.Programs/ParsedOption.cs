@@ -86,8 +86,8 @@ internal static class ParsedOption
 
     public static Option<TimeSpan?> LeaseMargin(string mode) => Duration(
         "--lease-margin",
-        $"With {mode}: how much earlier the lease expires, as a safety margin. The margin is subtracted from the " +
-        "longest lease that corosync's consensus timeout allows. Default: " +
+        $"With {mode}: a safety margin by which each lease is shortened. A lease lasts for corosync's consensus " +
+        "timeout minus this margin. Default: " +
         $"{new QuorumMonitorOptions().LeaseMargin.AsArgument()}.",
         TimeSpan.Zero,
         TimeSpan.FromMinutes(1));

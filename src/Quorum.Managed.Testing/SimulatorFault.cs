@@ -192,7 +192,8 @@ public sealed record SimulatorFault
     /// membership change. Requests that arrive anyway are handled when the fault ends.
     /// </summary>
     /// <param name="value">
-    /// The flow control value that clients read, which is normally 1 or 2. Defaults to 1. Must be greater than zero.
+    /// The flow control value that clients read. This library waits at any value. libqb's client reports "try again" at
+    /// 1, and still sends at 2. Defaults to 1. Must be greater than zero.
     /// </param>
     /// <returns>The fault.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="value"/> is zero or negative.</exception>

@@ -26,8 +26,8 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// the version from cmap, and takes about as long as making one connection.
     /// </para>
     /// <para>
-    /// Unless you skip the check, V1 is not requested in these two cases, and connecting fails with
-    /// <see cref="CorosyncError.NotSupported"/>:
+    /// With the check, connecting fails with <see cref="CorosyncError.NotSupported"/> before V1 is requested in two
+    /// cases:
     /// </para>
     /// <list type="bullet">
     /// <item><description>cmap cannot be reached.</description></item>
@@ -36,8 +36,8 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// </description></item>
     /// </list>
     /// <para>
-    /// Normally, your process remembers the result until corosync restarts. In most containers, the library cannot see
-    /// corosync's process, so it repeats the check for every connection.
+    /// Normally, your process remembers corosync's version until corosync restarts. In most containers, the library
+    /// cannot see corosync's process, so it repeats the check for every connection.
     /// </para>
     /// <para>
     /// The check is made only if the server's socket is named "quorum", as corosync's always is. A test server whose

@@ -95,9 +95,10 @@ public sealed record QuorumMonitorOptions
     /// clocks that run at different rates, and for the time that this process needs to react when the lease expires.
     /// </para>
     /// <para>
-    /// A larger margin makes each lease shorter, and so lowers the longest grace period that strict work can have. It
-    /// also lengthens the interruption when another node fails. If the margin leaves too little time for a lease, the
-    /// state is <see cref="QuorumState.Unknown"/>, and <see cref="QuorumSnapshot.Error"/> explains why.
+    /// A larger margin makes each lease shorter, so work that must stop before the lease expires has less time to do
+    /// so. A larger margin also lengthens the interruption when another node fails. If the margin leaves too little
+    /// time for a lease, the state is <see cref="QuorumState.Unknown"/>, and <see cref="QuorumSnapshot.Error"/>
+    /// explains why.
     /// </para>
     /// </remarks>
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);

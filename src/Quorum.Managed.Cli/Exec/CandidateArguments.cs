@@ -8,11 +8,11 @@ internal sealed class CandidateArguments
     private readonly Option<LeaderSource?> _source = ParsedOption.Choice(
         "--leader-source",
         "With --leader: who chooses the leader. Use the same value on all nodes. With \"pacemaker\", Pacemaker "
-        + "chooses. With \"election\", the exec processes elect the leader. The default, \"automatic\", uses "
-        + "Pacemaker if it is running or if corosync.conf has \"two_node: 1\". Otherwise it holds an election. "
-        + "With --lease-duration, \"automatic\" always holds an election. Warning: if the cluster has Pacemaker, use "
-        + "\"pacemaker\". While Pacemaker is stopped, \"automatic\" can elect a second leader if the first one is cut "
-        + "off.",
+        + "chooses. With \"election\", the exec processes elect the leader. The default is \"automatic\". It "
+        + "means \"election\" if you set --lease-duration. Without that option, it means \"pacemaker\" if Pacemaker is "
+        + "running or corosync.conf has \"two_node: 1\", and \"election\" otherwise. Warning: if the cluster has "
+        + "Pacemaker, use \"pacemaker\". While Pacemaker is stopped, \"automatic\" can elect a second leader if the "
+        + "first one is cut off.",
         ("automatic", LeaderSource.Automatic),
         ("pacemaker", LeaderSource.Pacemaker),
         ("election", LeaderSource.Election));

@@ -479,8 +479,8 @@ public readonly record struct CfgTrackStopRequest : IWireRequest<StatusResponse>
 
 /// <summary>
 /// A request that tells corosync whether it may shut down. It corresponds to corosync_cfg_replyto_shutdown(3). Send it
-/// exactly once for each <see cref="TestShutdownEvent"/>. corosync only counts the replies, so it would take a second
-/// reply as coming from another client.
+/// exactly once for each <see cref="TestShutdownEvent"/>. corosync only counts the replies. If you reply twice, it
+/// counts your second reply as another client's.
 /// </summary>
 /// <param name="Allow">Whether the client allows corosync to shut down.</param>
 /// <remarks>Source: protocol-docs/cfg.md, "REPLYTOSHUTDOWN".</remarks>

@@ -212,13 +212,14 @@ public enum QuorumModel
 /// The id in the response's header. If corosync refused the request, it can be <see cref="StatusResponse.RefusalId"/>.
 /// </param>
 /// <param name="Error">
-/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. A <see cref="ModelGetTypeRequest"/> also
-/// selects a set of notifications (<see cref="QuorumModel"/>). It fails with <see cref="CorosyncError.InvalidParam"/>
-/// if corosync does not know that set, or is too old to know the request.
+/// The result of the request. It is <see cref="CorosyncError.Ok"/> on success. A <see cref="ModelGetTypeRequest"/>
+/// fails with <see cref="CorosyncError.InvalidParam"/> if corosync is too old to know that request, or lacks the
+/// requested version of the quorum API (<see cref="QuorumModel"/>).
 /// </param>
 /// <param name="QuorumType">
-/// Whether corosync has a quorum provider. It is <see cref="QuorumType.Free"/> if the request failed. A value that has
-/// no name in the enum is passed on unchanged.
+/// Whether corosync is configured with a module that calculates quorum, such as votequorum.
+/// <see cref="QuorumType.Free"/> means that it has none, or that the request failed. A value that has no name in the
+/// enum is passed on unchanged.
 /// </param>
 /// <remarks>
 /// Source: quorum_model_initialize(3), protocol-docs/quorum-messages.md, "GETTYPE" and "MODEL_GETTYPE".

@@ -250,7 +250,7 @@ public enum ClusterNodeState
 
 /// <summary>The vote counts of the membership that the local node belongs to. Instances are immutable.</summary>
 /// <param name="Expected">The number of votes that the local node expects the whole cluster to have.</param>
-/// <param name="HighestExpected">The highest number of expected votes on any member.</param>
+/// <param name="HighestExpected">The highest number of votes that any member expects the cluster to have.</param>
 /// <param name="Total">The sum of the members' votes, plus the quorum device's votes if it casts them.</param>
 /// <param name="Quorum">The number of votes needed for quorum.</param>
 /// <param name="Flags">

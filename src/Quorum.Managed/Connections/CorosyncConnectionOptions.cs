@@ -76,7 +76,10 @@ public record CorosyncConnectionOptions
     /// this process's own user, or as one of these users. Defaults to an empty list.
     /// </summary>
     /// <remarks>
-    /// <para>A server that runs as one of these users may also own the connection's files in /dev/shm.</para>
+    /// <para>
+    /// The client also checks who owns the connection's files in /dev/shm. If corosync runs as one of these users, the
+    /// client accepts that user as the owner.
+    /// </para>
     /// <para>
     /// Specify the user ids as this process sees them. Inside a user namespace, every user that is not mapped into the
     /// namespace appears as 65534, and that can include root.
