@@ -29,7 +29,7 @@ fail() { echo "release: $*" >&2; exit 1; }
 step() { printf 'release: [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*" >&2; }
 
 version=${1-}
-[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || fail "give a version, for example 0.2.0 or 0.2.0-rc.1"
+[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || fail "give a version, for example 1.2.0 or 1.2.0-rc.1"
 target=$(realpath -m "${2:-artifacts/release}")
 # A rename replaces the folder at the end. It cannot replace a mount point, and it would leave the caller's shell in a
 # folder that is deleted.

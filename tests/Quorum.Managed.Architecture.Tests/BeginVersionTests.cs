@@ -62,7 +62,7 @@ public sealed class BeginVersionTests
         string references = await RunAsync(
             $"""
             {Begin} >/dev/null
-            git grep -E 'Quorum\.Managed.*(--version |Version="|": "\[)[0-9]|[0-9]</QuorumVersion' ':!docs/upgrading*'
+            git grep -E 'Quorum\.Managed.*(--version |Version="|": "\[)[0-9]|[0-9]</QuorumVersion' ':!CHANGELOG.md'
             """);
         Assert.That(references.TrimEnd().Split('\n'), Has.All.Contain(NextPatch));
     }
@@ -81,7 +81,7 @@ public sealed class BeginVersionTests
     }
 
     [TestCase("README.md", "Quorum.Managed VERSION had a fault.")]
-    [TestCase("docs/upgrading.md", "Install Quorum.Managed with --version VERSION first.")]
+    [TestCase("CHANGELOG.md", "Install Quorum.Managed with --version VERSION first.")]
     [TestCase("samples/Web/Web.csproj", "<PackageReference Include=\"Other\" Version=\"VERSION\" />")]
     [TestCase("src/Quorum.Managed/packages.lock.json", "\"Other\": \"[VERSION, )\"")]
     public async Task Uncommitted_line_that_only_has_the_same_number_stays(string file, string pattern)

@@ -82,7 +82,7 @@ internal static class PacemakerLeaders
             {
                 NodeName = leader.Name,
                 IsThisNode = leader.IsLocal,
-                // An agent from before 0.4.0 stores no time.
+                // A stored entry can lack the time.
                 Since = uint.TryParse(since, NumberStyles.None, CultureInfo.InvariantCulture, out uint seconds)
                     ? DateTimeOffset.FromUnixTimeSeconds(seconds)
                     : default,

@@ -100,7 +100,7 @@ public sealed class PacemakerAgentTests
         await NobodyIsFencedAsync(leader);
     }
 
-    // As an example of the manual once had it. After a cut both would have acted: PacemakerLeaderTests has the cut.
+    // After a cut both would have acted: PacemakerLeaderTests has the cut.
     [Test]
     public async Task Second_resource_with_the_name_does_not_lead()
     {

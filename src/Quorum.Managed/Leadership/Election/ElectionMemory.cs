@@ -119,9 +119,9 @@ internal sealed class ElectionMemory : IDisposable
     private static uint? OwnerOf(string path) =>
         FileCalls.Status(path, out FileStatus status) == 0 ? status.Owner : null;
 
-    // Moves the highest numbers of all records into the first record, and then cuts off the others. On .NET 11,
-    // releases up to 0.8.0 add a record for each write, but read only the first. This is done only when the file is
-    // opened, because a process of such a release that still runs makes the file long again with each message.
+    // Moves the highest numbers of all records into the first record, and then cuts off the others. A stored file
+    // can hold many records, and the highest numbers can be in any of them. Save writes only the first record, so this
+    // is needed only when the file is opened.
     private void MergeRecords(SafeFileHandle file)
     {
         byte[] buffer = new byte[16 * 1024];

@@ -62,7 +62,7 @@ public sealed class ElectionMemoryTests
         Assert.That(Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & nonBlocking, Is.Zero);
     }
 
-    // On .NET 11, 0.8.0 wrote each record behind the last one that it had read. So the highest can be anywhere.
+    // A stored file can hold many records, and the highest numbers can be in any of them.
     [Test]
     public void File_with_many_records_gives_the_highest_and_gets_one_again(
         [Values(0, 1, 390, 391, 4999)] int highest, [Values("", "hole", "cut short")] string before)
@@ -176,7 +176,7 @@ public sealed class ElectionMemoryTests
         ElectionClock.Continue(atStart, highestToken, Today, Now).Read(Now),
         Is.EqualTo(Today.ToUnixTimeMilliseconds()));
 
-    // A clock was set wrong once, or a store had seen the ticks of .NET: 0.3.0 went on from there.
+    // A stored clock can be far ahead: a clock was set wrong once, or a store had seen the ticks of .NET.
     [TestCase(4_000_000_000_000)]
     [TestCase(639_336_075_808_377_575)]
     [TestCase(1_800_000_000_000_000_000, Description = "nanoseconds since 1970")]
