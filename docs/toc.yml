@@ -60,8 +60,6 @@
     href: prometheus.md
   - name: keepalived and the state file
     href: keepalived.md
-  - name: Upgrading
-    href: upgrading.md
 - name: Reference
   items:
   - name: Guarantees

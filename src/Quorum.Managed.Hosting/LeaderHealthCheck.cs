@@ -80,7 +80,8 @@ public static class LeaderHealthChecksBuilderExtensions
     /// <remarks>
     /// During a failover, there is no leader for several seconds. So use this check for alerts, and not to restart a
     /// process. With Pacemaker, the check can be healthy although no process runs the leader's work, because the chosen
-    /// node counts as the leader.
+    /// node counts as the leader. The result's <see cref="HealthCheckResult.Exception"/> is set only for a real
+    /// failure, whereas <see cref="ILeaderElection.Error"/> is also set after a lost term and while no term can begin.
     /// </remarks>
     /// <param name="builder">The builder to add the health check to.</param>
     /// <param name="election">The name of the election.</param>

@@ -13,6 +13,9 @@ namespace Quorum.Managed.Ipc;
 // When the budget has become too small to be useful, only every 16th call spins, for the trial time. A shorter trial
 // would never succeed: while the client sleeps between two calls the daemon sleeps too, and waking the daemon takes 15
 // to 25 microseconds. A spin that outlasts the wake-up brings both sides back to answering within a few microseconds.
+//
+// A spinning caller never yields the processor. That would shorten the waits of other threads on an idle machine, but
+// a busy machine would give the processor to other programs.
 internal sealed class ResponseSpinner
 {
     private const int CallsPerTrial = 16;
