@@ -60,8 +60,8 @@ public sealed record IpcConnectionOptions
     /// </para>
     /// <para>
     /// Specify the ids as they appear in this process's user namespace. There, 65534 stands for every user that is not
-    /// mapped into the namespace. If root is not mapped, the client treats 65534 as root when it connects to an
-    /// abstract socket, even if this list is empty.
+    /// mapped into the namespace. If root is not mapped, a server that uses an abstract socket and shared memory needs
+    /// no entry, because the client verifies that it is root. If you add 65534, you trust every unmapped user.
     /// </para>
     /// <para>See "Whom to believe" in protocol-docs/handshake.md in the repository.</para>
     /// </remarks>

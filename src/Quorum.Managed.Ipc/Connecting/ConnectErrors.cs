@@ -171,6 +171,17 @@ internal static class ConnectErrors
         IsUntrusted = true,
     };
 
+    public static IpcException CannotProveRoot(IpcAddress address) => new(
+        IpcStage.Map,
+        Errno.EACCES,
+        $"The daemon at {address} appears as uid 65534 and uses the socket transport, so it could be any user outside "
+            + "this user namespace. The process is not trusted.",
+        "Let corosync use shared memory (qb_ipc_type: shm), or admit that uid with "
+            + $"{IpcOptionNames.TrustedUids}. All users without a uid in the namespace are then trusted.")
+    {
+        IsUntrusted = true,
+    };
+
     // Combines the failures of all addresses into one exception. An untrusted listener matters most, then a security
     // module, and then the first address. If this process could not even try an address, a daemon may be there.
     public static IpcException NoDaemonFound(List<IpcException> failures)

@@ -19,6 +19,11 @@ internal static class TrustedPeer
     public static bool IsTrusted(IpcAddress address, uint uid, IReadOnlyList<uint> additional) =>
         IsRoot(address, uid) || additional.Contains(uid) || uid == OwnUid;
 
+    // Whether a listener that IsTrusted could still be any user of the host, even if this process has the same uid.
+    // Such a listener must give the rings to this process's user, which only root and that user can do.
+    public static bool NeedsProof(uint uid, IReadOnlyList<uint> additional) =>
+        uid == OverflowUid && !additional.Contains(uid) && !UserNamespace.Current.MapsEveryUser;
+
     // Whether a listener with this uid can be treated as root. The overflow uid can be root only if root has no uid in
     // this namespace, and it then also stands for every other user without one. For a socket at a path that is not
     // enough: any user could have put the socket there long before.
@@ -47,6 +52,9 @@ internal sealed class UserNamespace
     // Whether it is certain that root of the outer namespace has no uid in this one. Root then appears as the overflow
     // uid.
     public bool HidesRoot => IsKnown && !_ranges.Exists(static range => range.Outside == 0 && range.Count > 0);
+
+    // Whether it is certain that every user has a uid here. The overflow uid then stands for only one user.
+    public bool MapsEveryUser => _ranges.Sum(static range => (long)range.Count) == uint.MaxValue;
 
     // Each line has the first uid inside, the first uid outside, and how many uids the range has.
     public static UserNamespace Parse(string map)
@@ -108,14 +116,27 @@ internal sealed class UserNamespace
 // them itself. Files of any other owner are refused.
 internal sealed class FileOwners(IpcAddress address, PeerCredentials peer, IReadOnlyList<uint> additional)
 {
+    private const UnixFileMode WritableByOthers = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
+
     private readonly uint _own = TrustedPeer.OwnUid;
     private readonly uint _peer = peer.UserId;
     private readonly bool _peerIsRoot = TrustedPeer.IsRoot(address, peer.UserId);
+
+    public bool NeedsProof { get; init; } = TrustedPeer.NeedsProof(peer.UserId, additional);
 
     // Throws unless an open file is of this type and belongs to an allowed owner. Returns its mode.
     public int Check(SafeFileHandle file, FileType type, string path)
     {
         int errno = FileCalls.Status(file, out FileStatus status);
+        if (NeedsProof && type == FileType.Regular && !(IsPrivate(file) && (errno != 0 || status.Owner == _own)))
+        {
+            throw MapErrors.NotTrusted(
+                path,
+                "it does not belong to this process's user alone, so the listener (uid 65534) may be any user",
+                "corosync gives its files to the client: find out which process listens there (ss -xlp on the host). "
+                    + $"If it is corosync, admit uid 65534 with {IpcOptionNames.TrustedUids}.");
+        }
+
         if (errno != 0)
         {
             ProveOwner(file, type, path);
@@ -141,6 +162,13 @@ internal sealed class FileOwners(IpcAddress address, PeerCredentials peer, IRead
                 $"it belongs to uid {status.Owner}, which is neither this process's uid nor that of a trusted daemon"),
             "Find out which process listens at the address.");
     }
+
+    // Whether only this process's user can write to the file. The kernel is asked for the owner, because a stranger's
+    // uid looks like this process's own if that is the overflow uid.
+    private static bool IsPrivate(SafeFileHandle file) =>
+        !OperatingSystem.IsWindows()
+        && FileCalls.ActAsOwner(file) == 0
+        && (File.GetUnixFileMode(file) & WritableByOthers) == UnixFileMode.None;
 
     // If a seccomp filter refuses statx, the owner cannot be read. This method then proves in another way that the
     // owner is allowed, or throws. It does not check a directory in shared memory, because the files in it are checked.
@@ -169,8 +197,7 @@ internal sealed class FileOwners(IpcAddress address, PeerCredentials peer, IRead
             return;
         }
 
-        const UnixFileMode Others = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
-        if ((File.GetUnixFileMode(file) & Others) != UnixFileMode.None)
+        if ((File.GetUnixFileMode(file) & WritableByOthers) != UnixFileMode.None)
         {
             throw MapErrors.NotTrusted(path, "other users than its owner may write to it");
         }

@@ -10,6 +10,7 @@ internal static unsafe class FileCalls
     private const int AtRemoveDirectory = 0x200;
     private const int OpenReadWrite = 2;
     private const int OpenNonBlocking = 0x800;
+    private const int OpenNoAccessTime = 0x40000;
     private const int OpenCloseOnExec = 0x80000;
     private const int OpenPath = 0x200000;
     private const int SetStatusFlags = 4;
@@ -44,6 +45,10 @@ internal static unsafe class FileCalls
         // descriptor for a stream, and RandomAccess then ignores its offset.
         return error != 0 ? error : ErrorOf(Libc.Fcntl(file, SetStatusFlags, 0));
     }
+
+    // Fails with EPERM unless this process may act as the owner of an open file, because only the owner may set
+    // O_NOATIME. See fcntl(2). The flag changes nothing for other processes.
+    public static int ActAsOwner(SafeFileHandle file) => ErrorOf(Libc.Fcntl(file, SetStatusFlags, OpenNoAccessTime));
 
     // Opens a file only to find out what it is. Does not follow a link.
     public static int OpenName(SafeFileHandle directory, string name, out SafeFileHandle opened) =>

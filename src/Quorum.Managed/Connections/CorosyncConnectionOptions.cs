@@ -84,16 +84,11 @@ public record CorosyncConnectionOptions
     /// Specify the user ids as this process sees them. Inside a user namespace, every user that is not mapped into the
     /// namespace appears as 65534, and that can include root.
     /// </para>
-    /// <para>If root is not mapped into the namespace, the kind of socket decides whether 65534 is trusted:</para>
-    /// <list type="bullet">
-    /// <item><description>
-    /// On an abstract socket, the client treats 65534 as root.
-    /// </description></item>
-    /// <item><description>
-    /// On a socket in the file system, the client trusts 65534 only if you add it to this list. You then trust everyone
-    /// who can write to the socket's directory.
-    /// </description></item>
-    /// </list>
+    /// <para>
+    /// If root is not mapped, a corosync that uses an abstract socket and shared memory needs no entry, because the
+    /// client verifies that it is root. Otherwise, add 65534. You then trust every unmapped user who can listen at
+    /// corosync's address.
+    /// </para>
     /// </remarks>
     public IReadOnlyList<uint> AdditionalTrustedUids { get; init; } = [];
 

@@ -49,7 +49,9 @@ public sealed class ContainerTests : CorosyncFixture
     public async Task User_namespace_of_an_allowed_uid([Values] ClusterIpc ipc)
     {
         Step[] steps = await RunAsync("c-user-namespace.sh", new() { Ipc = ipc, Uids = [User] });
-        Assert.That(steps[0].IsQuorate);
+        Assert.That(steps[0].IsQuorate, Is.EqualTo(ipc == ClusterIpc.SharedMemory), "as root in the namespace");
+        Assert.That(steps[1].IsQuorate, Is.EqualTo(ipc == ClusterIpc.SharedMemory), "as nobody in the namespace");
+        Assert.That(steps[2].IsQuorate, "with --trust-uid");
     }
 
     [Test]
@@ -62,8 +64,8 @@ public sealed class ContainerTests : CorosyncFixture
             Uids = [User],
         };
         Step[] steps = await RunAsync("c-user-namespace.sh", options, ("SOCKET", "/tmp/quorum"));
-        Assert.That(steps[1].ExitCode, Is.EqualTo(2));
-        Assert.That(steps[1].Error, Does.Contain("uid 65534").And.Contain("--trust-uid"));
+        Assert.That(steps[3].ExitCode, Is.EqualTo(2));
+        Assert.That(steps[3].Error, Does.Contain("uid 65534").And.Contain("--trust-uid"));
     }
 
     [Test]

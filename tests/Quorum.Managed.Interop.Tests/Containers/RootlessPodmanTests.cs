@@ -17,6 +17,9 @@ public sealed class RootlessPodmanTests(ClusterIpc ipc) : CorosyncFixture
     private CorosyncCluster _cluster = null!;
     private Podman _podman = null!;
 
+    // Over sockets, corosync cannot prove that it is root.
+    private string[] Trust => ipc == ClusterIpc.Socket ? ["--trust-uid", "65534"] : [];
+
     [OneTimeSetUp]
     public async Task StartAsync()
     {
@@ -42,7 +45,7 @@ public sealed class RootlessPodmanTests(ClusterIpc ipc) : CorosyncFixture
     public async Task Root_of_the_container_is_let_in_as_the_user_who_runs_it([Values] PodmanImage image)
     {
         CommandResult result = await _podman.RunAsync(
-            [.. Host, .. await _podman.ImageAsync(image), "status", "--json", "--timeout", "1m"]);
+            [.. Host, .. await _podman.ImageAsync(image), "status", "--json", "--timeout", "1m", .. Trust]);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         Assert.That(QuorumCli.Parse(result.Output).GetProperty("state").GetString(), Is.EqualTo("quorate"));
     }
@@ -53,7 +56,7 @@ public sealed class RootlessPodmanTests(ClusterIpc ipc) : CorosyncFixture
         CommandResult result = await _podman.RunAsync(
         [
             .. Host, "--read-only", "--read-only-tmpfs=false", "--cap-drop=ALL", "--security-opt=no-new-privileges",
-            Podman.Image, "check",
+            Podman.Image, "check", .. Trust,
         ]);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
     }
