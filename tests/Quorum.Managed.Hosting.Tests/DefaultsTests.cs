@@ -39,7 +39,7 @@ public sealed class DefaultsTests
     [Test]
     public void Group_has_the_documented_limits() => Assert.Multiple(static () =>
     {
-        Assert.That(new CpgConnectionOptions().LingerTime.TotalSeconds, Is.EqualTo(1));
+        Assert.That(new CpgConnectionOptions().LingerTime.TotalSeconds, Is.EqualTo(5));
         Assert.That(new CpgConnectionOptions().MaxReceivedMessageSize, Is.EqualTo(16 * 1024 * 1024));
     });
 

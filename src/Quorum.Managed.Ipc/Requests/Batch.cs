@@ -35,9 +35,7 @@ internal class Batch : PendingRequest
     {
         if (_sent == 0)
         {
-            channel.ThrowIfUnusable();
-            ThrowIfGivenUp(channel);
-            _throwIfForbidden!();
+            ThrowIfNotSendable(channel);
             if (!channel.TryClear())
             {
                 return false;
@@ -68,6 +66,13 @@ internal class Batch : PendingRequest
         _sent = 0;
         _throwIfForbidden = null;
         return base.TryReset();
+    }
+
+    protected void ThrowIfNotSendable(RequestChannel channel)
+    {
+        channel.ThrowIfUnusable();
+        ThrowIfGivenUp(channel);
+        _throwIfForbidden!();
     }
 
     private int Count(int length)

@@ -190,8 +190,8 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     /// method from any thread, and more than once.
     /// </summary>
     /// <remarks>
-    /// A <see cref="CpgConnection"/> first waits up to 1 s for corosync to accept any messages that you have already
-    /// sent.
+    /// A <see cref="CpgConnection"/> first waits up to 5 s for corosync to accept any messages that you have already
+    /// sent. If that time passes, those messages can be lost, but this method does not throw.
     /// </remarks>
     public void Dispose()
     {

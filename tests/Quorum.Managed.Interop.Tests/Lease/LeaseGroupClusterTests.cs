@@ -130,9 +130,15 @@ public sealed class LeaseGroupClusterTests : CorosyncFixture
         return monitor;
     }
 
+    // Like a lease's connection, it also joins on a corosync before 3.1.6.
     private static ValueTask<CpgConnection> ConnectAsync(CorosyncCluster cluster, int node) =>
-        CpgConnection.ConnectAsync(
-            new() { Endpoint = EndpointOf(cluster, node), ConnectTimeout = Wait.Bound, RequestTimeout = Wait.Bound });
+        CpgConnection.ConnectAsync(new()
+        {
+            Endpoint = EndpointOf(cluster, node),
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
+            IsOfLibrary = true,
+        });
 
     // Returns the second message of the pair, or the report of a ring if that comes first.
     private static async Task<CpgNotification> SendPairAsync(CpgConnection group)

@@ -68,13 +68,21 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     // The group is shared, but all its members send only short messages. So the smallest rings are enough too.
     internal bool HasShortMessages { get; init; }
 
+    // The connection belongs to a lease, a leader or an observer, and not to a user's group. Those always read their
+    // events, and stay safe if corosync loses a message.
+    internal bool IsOfLibrary
+    {
+        get => field || HasPrivateGroup || HasShortMessages;
+        init;
+    }
+
     // How long a disposed connection stays open until the daemon has taken its last messages. The library's own
     // connections do not wait, because their end says all that the other members need to know.
     internal TimeSpan LingerTime
     {
-        get => HasPrivateGroup || HasShortMessages ? TimeSpan.Zero : field;
+        get => IsOfLibrary ? TimeSpan.Zero : field;
         init;
-    } = TimeSpan.FromSeconds(1);
+    } = TimeSpan.FromSeconds(5);
 
     internal override void Validate()
     {

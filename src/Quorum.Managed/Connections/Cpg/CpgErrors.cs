@@ -26,6 +26,22 @@ internal static class CpgErrors
         $"A message of {length} bytes was not sent: this machine allows datagrams of {most} bytes. Raise "
         + "net.core.wmem_max to 1048576 on each node, for corosync too, or use shared memory (qb_ipc_type: shm).");
 
+    public static QuorumException NotRead(int limit) => new(
+        CorosyncError.NoSpace,
+        0,
+        IpcStage.Request,
+        $"Nothing was sent, because this connection has sent about {limit / 1_000_000} MB without reading. A member "
+        + "gets its own messages back, and corosync keeps them in its memory until they are read. Read while you send, "
+        + "even if only to discard: await foreach (var _ in connection.ReadNotificationsAsync()) { }, or Dispatch. "
+        + "The connection stays usable.");
+
+    public static QuorumException LosesMessages() => new(
+        CorosyncError.NotSupported,
+        0,
+        IpcStage.Request,
+        "This node's corosync is older than 3.1.6, and can lose or damage a group's messages. This process stayed "
+        + "out, and the connection is closed. Upgrade corosync on all nodes.");
+
     public static QuorumException Full(string group, int members) => new(
         CorosyncError.NoSpace,
         0,

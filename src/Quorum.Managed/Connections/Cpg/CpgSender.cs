@@ -7,10 +7,17 @@ namespace Quorum.Managed;
 // Sends messages to the group. Nothing answers a message, so a harmless request goes behind it over shared memory. Its
 // answer shows that the daemon has taken the message, and the next sender waits for it. protocol-docs/cpg.md, "When a
 // client may send".
-internal sealed class CpgSender(CpgConnection connection, CpgMembership membership)
+internal sealed class CpgSender(CpgConnection connection, CpgMembership membership, CpgConnectionOptions options)
 {
     // What a request takes in the ring besides its own bytes, at most.
     private const int Overhead = 12;
+
+    // The most that a connection may send without reading an event, in bytes. Its own messages come back to it, and
+    // the daemon keeps them in its memory until they are read.
+    private const int UnreadLimit = 64_000_000;
+
+    // What the daemon needs for an unread message besides its bytes. corosync 3.1.7 grew by 240 to 252 bytes for each.
+    private const int UnreadOverhead = 256;
 
     private readonly Action _throwIfNotJoined = () =>
     {
@@ -22,6 +29,11 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
 
     // 1 while a thread is between its check for Dispose and the end of its write.
     private int _isWriting;
+
+    // What was sent since the last event was read, in bytes of the daemon's memory.
+    private int _unread;
+
+    public void NoteEventRead() => Volatile.Write(ref _unread, 0);
 
     // Call it after the connection was marked as disposed. If it returns false, the daemon has all accepted messages.
     public bool HasUntakenMessages()
@@ -46,6 +58,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         CpgMulticastRequest request = Request(message);
         MessageBatch batch = RequestPool<MessageBatch>.Get();
         Span<byte> buffer = batch.Prepare(CpgMulticastRequest.SizeOf(message.Length) + CpgLocalGetRequest.Size);
+        batch.Cost = CostOf(message.Length);
         return Finish(batch, buffer, request.WriteTo(buffer), cancellationToken);
     }
 
@@ -69,6 +82,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         foreach (ReadOnlyMemory<byte> message in messages)
         {
             length += Request(message.Span).WriteTo(buffer[length..]);
+            batch.Cost += CostOf(message.Length);
         }
 
         return Finish(batch, buffer, length, cancellationToken);
@@ -86,6 +100,8 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
             new RequestLimits(Deadline.After(timeout), timeout, connection.Address, cancellationToken));
         return batch;
     }
+
+    private int CostOf(int length) => options.IsOfLibrary ? 0 : length + UnreadOverhead;
 
     private CpgMulticastRequest Request(ReadOnlySpan<byte> message)
     {
@@ -128,13 +144,16 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
     {
         public CpgSender? Sender { get; set; }
 
+        // What its messages add to _unread.
+        public int Cost { get; set; }
+
         public override bool TryStep(RequestChannel channel)
         {
             CpgSender sender = Sender!;
             try
             {
                 sender.BeginWriting();
-                return base.TryStep(channel);
+                return IsSent ? base.TryStep(channel) : TryFirstStep(sender, channel);
             }
             finally
             {
@@ -145,6 +164,7 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
         public override bool TryReset()
         {
             Sender = null;
+            Cost = 0;
             return base.TryReset();
         }
 
@@ -163,6 +183,21 @@ internal sealed class CpgSender(CpgConnection connection, CpgMembership membersh
             {
                 RequestPool<MessageBatch>.Return(this);
             }
+        }
+
+        // One batch at a time gets here, so calls that wait together cannot pass the limit. A batch counts only once
+        // it is sent, because no event comes back for the others.
+        private bool TryFirstStep(CpgSender sender, RequestChannel channel)
+        {
+            if (Volatile.Read(ref sender._unread) + Cost > UnreadLimit)
+            {
+                ThrowIfNotSendable(channel);
+                throw CpgErrors.NotRead(UnreadLimit);
+            }
+
+            bool isDone = base.TryStep(channel);
+            _ = Interlocked.Add(ref sender._unread, IsSent ? Cost : 0);
+            return isDone;
         }
     }
 }
