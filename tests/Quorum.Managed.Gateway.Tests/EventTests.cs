@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Quorum.Managed.Testing;
@@ -86,6 +87,30 @@ public sealed class EventTests : SimulatedFixture
         {
             readers.ForEach(static reader => reader.Dispose());
         }
+    }
+
+    // The stream never ends, so the requests behind it wait. Only the sender has a buffer at a socket file.
+    [Test]
+    public async Task Requests_that_wait_for_their_turn_stay_with_the_client()
+    {
+        string address = "unix:" + Path.Combine(Folder, "socket");
+        await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
+            [GatewayProcess.Program, "--listen", address, "--endpoint", Simulator.Endpoint], [], keepOutput: true));
+        await using NetworkStream stream = (NetworkStream)await gateway.ConnectAsync();
+        stream.Socket.SendBufferSize = 4096;
+        byte[] requests = [.. Enumerable.Repeat(Request, 128 * 1024 / Request.Length).SelectMany(static each => each)];
+        using CancellationTokenSource stop = new();
+        Task sending = stream.WriteAsync(requests, stop.Token).AsTask();
+        using StreamReader reader = new(stream);
+        string? line;
+        do
+        {
+            line = await Wait.ForAsync(reader.ReadLineAsync());
+        }
+        while (line is not (null or "event: heartbeat"));
+
+        await stop.CancelAsync();
+        Assert.That(() => sending, Throws.InstanceOf<OperationCanceledException>(), "the gateway has taken them all");
     }
 
     [Test]

@@ -102,6 +102,20 @@ public sealed class RequestTests
         }
     }
 
+    [Test]
+    public async Task Longest_request_is_answered()
+    {
+        string line = "GET /livez?".PadRight(4096 - " HTTP/1.1\r\n".Length, 'a') + " HTTP/1.1\r\n";
+        string headers = "Host: x\r\nX-Long: ".PadRight((16 * 1024) - "\r\n".Length, 'a') + "\r\n";
+        await using Stream stream = await _gateway.ConnectAsync();
+        using StreamReader reader = new(stream);
+
+        // Together, these are more than a connection may hold.
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(
+            string.Concat(Enumerable.Repeat(line + headers + "\r\n", 3)) + "GET /livez HTTP/1.0\r\n\r\n"));
+        Assert.That((await Wait.ForAsync(reader.ReadToEndAsync())).Split("HTTP/1.1 200"), Has.Length.EqualTo(5));
+    }
+
     [TestCase("GET /{0} HTTP/1.1\r\nHost: x\r\n\r\n", "414")]
     [TestCase("GET /livez HTTP/1.1\r\nHost: x\r\nX-Long: {0}{0}{0}{0}\r\n\r\n", "431")]
     [TestCase("no http at all\r\n\r\n", "400")]
