@@ -70,6 +70,9 @@ internal static partial class Log
 
     [LoggerMessage(116, LogLevel.Error, "A change could not be handled")]
     public static partial void Unobserved(this ILogger logger, Exception error);
+
+    [LoggerMessage(117, LogLevel.Warning, "The --on-change command was killed, because its \"quorate\" has ended")]
+    public static partial void HookOutdated(this ILogger logger);
 }
 
 // Writes each log message as one line to standard error, without the time, because the journal adds its own. If

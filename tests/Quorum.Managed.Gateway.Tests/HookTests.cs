@@ -10,6 +10,8 @@ public sealed class HookTests : SimulatedFixture
 {
     private string Told => Path.Combine(Folder, "told");
 
+    private string Go => Path.Combine(Folder, "go");
+
     [Test]
     public async Task Command_gets_the_state_in_its_environment()
     {
@@ -42,33 +44,91 @@ public sealed class HookTests : SimulatedFixture
         Assert.That(wayBack, Has.None.EqualTo("unknown settling"));
     }
 
-    // Node 3 may have a lease for an hour, so the way back takes that long. The command still believes in its yes.
+    // The lease lasts for an hour, so only the partition ends it.
     [Test]
-    public async Task Loss_while_the_command_runs_is_reported_even_if_the_node_is_on_its_way_back()
+    public async Task Command_whose_lease_ends_is_killed_and_hears_of_the_loss()
     {
-        string go = Path.Combine(Folder, "go");
         Simulator.SetKey("runtime.config.totem.consensus", CmapValue.Of(3_600_000u));
         await using GatewayProcess gateway = await StartLeasedAsync(
-            "--max-staleness",
-            "10m",
-            "--on-change-timeout",
-            "5m",
-            "--on-change",
-            $"echo $QUORUM_STATE >>{Told}; " +
-            $"while [ $QUORUM_STATE = quorate ] && [ ! -e {go} ] && [ -d {Folder} ]; do sleep 0.05; done");
-        await UntilAsync("^quorate$");
+            "--max-staleness", "10m", "--on-change-timeout", "1h", "--on-change", HoldAt("quorate"));
+        await UntilAsync("^begins quorate");
         Simulator.Cluster.Partition([1], [2, 3]);
-        await UntilLeaseAsync("state", "inquorate");
-        Simulator.Cluster.Partition([1, 2], [3]);
-        await UntilLeaseAsync("reason", "settling");
-        await File.WriteAllTextAsync(go, "");
-        await Wait.UntilAsync(() => File.ReadAllLines(Told)[^1] == "unknown", "the end of the yes");
-
-        Task UntilLeaseAsync(string field, string value) => gateway.GetUntilAsync(
-            "/status", answer => answer.Json.GetProperty("lease").GetProperty(field).GetString() == value, value);
+        await gateway.UntilLoggedAsync("was killed, because");
+        await UntilAsync("^ends inquorate");
+        Assert.That(await File.ReadAllLinesAsync(Told), Has.None.StartsWith("ends quorate"));
     }
 
-    // A command that stops its work at each "unknown" would stop it at every upgrade of the gateway.
+    [Test]
+    public async Task Loss_that_is_over_when_the_command_ends_is_still_reported()
+    {
+        await using GatewayProcess gateway =
+            await StartLiveAsync("--on-change-timeout", "1h", "--on-change", HoldAt("quorate"));
+        await UntilAsync("^begins quorate");
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await gateway.UntilAsync("inquorate");
+        Simulator.Cluster.Heal();
+        await gateway.UntilAsync("quorate");
+        await File.WriteAllTextAsync(Go, "");
+        await Wait.UntilAsync(
+            () => File.ReadLines(Told).Count(static line => line == "ends quorate") >= 2, "the second yes");
+        Assert.That(
+            await File.ReadAllTextAsync(Told),
+            Does.Match("begins quorate\nends quorate\nbegins (inquorate|unknown .*)\nends .*\nbegins quorate\n"));
+    }
+
+    // The call takes longer than the gateway waits for its clients, and the state file does not wait for the call.
+    [Test]
+    public async Task End_of_the_gateway_is_reported_by_a_call_that_gets_its_whole_time()
+    {
+        string state = Path.Combine(Folder, "state");
+        await using GatewayProcess gateway = await StartLiveAsync(
+            "--state-file", state, "--on-change-timeout", "1h", "--on-change", HoldAt("unknown", then: "sleep 4"));
+        await UntilAsync("^ends quorate");
+        await Wait.UntilAsync(() => File.ReadAllText(state) == "0\n", "the yes in the file");
+        gateway.Process.Signal(NodeProcess.Terminate);
+        await Wait.UntilAsync(() => File.ReadAllText(state) == "1\n", "the no in the file");
+        await File.WriteAllTextAsync(Go, "");
+        Assert.That((await gateway.Process.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, gateway.Process.Error);
+        Assert.That(await File.ReadAllTextAsync(Told), Does.EndWith("begins unknown stopped\nends unknown\n"));
+    }
+
+    [Test]
+    public async Task End_of_the_gateway_kills_a_call_with_quorate()
+    {
+        await using GatewayProcess gateway =
+            await StartLiveAsync("--on-change-timeout", "1h", "--on-change", HoldAt("quorate"));
+        await UntilAsync("^begins quorate");
+        gateway.Process.Signal(NodeProcess.Terminate);
+        Assert.That((await gateway.Process.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, gateway.Process.Error);
+        Assert.That(
+            await File.ReadAllTextAsync(Told), Does.EndWith("begins quorate\nbegins unknown stopped\nends unknown\n"));
+    }
+
+    [Test]
+    public async Task End_of_the_gateway_waits_for_a_call_that_reports_a_loss()
+    {
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await using GatewayProcess gateway =
+            await StartLiveAsync("--on-change-timeout", "1h", "--on-change", HoldAt("inquorate", then: "sleep 4"));
+        await UntilAsync("^begins inquorate");
+        gateway.Process.Signal(NodeProcess.Terminate);
+        await File.WriteAllTextAsync(Go, "");
+        Assert.That((await gateway.Process.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, gateway.Process.Error);
+        Assert.That(
+            await File.ReadAllTextAsync(Told), Does.EndWith("ends inquorate\nbegins unknown stopped\nends unknown\n"));
+    }
+
+    [Test]
+    public async Task Last_call_that_hangs_is_killed_at_its_limit()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync(
+            "--on-change-timeout", "100ms", "--on-change", "exec sleep 1000");
+        await gateway.UntilLoggedAsync("took longer");
+        gateway.Process.Signal(NodeProcess.Terminate);
+        Assert.That((await gateway.Process.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, gateway.Process.Error);
+    }
+
+    // A command that raises an alarm at each "unknown" would do so at every start of the gateway.
     [Test]
     public async Task Start_beside_a_daemon_that_runs_is_no_change()
     {
@@ -147,14 +207,13 @@ public sealed class HookTests : SimulatedFixture
     [Test]
     public async Task One_runs_at_a_time_and_of_what_comes_meanwhile_the_newest_counts()
     {
-        string go = Path.Combine(Folder, "go");
         await using GatewayProcess gateway = await StartLiveAsync(
             "--on-change-timeout",
             "5m",
             "--on-change",
             $"mkdir {Folder}/running || echo two >>{Told}; " +
             $"[ $QUORUM_STATE = unknown ] || echo $QUORUM_RING >>{Told}; " +
-            $"while [ ! -e {go} ] && [ -d {Folder} ]; do sleep 0.05; done; rmdir {Folder}/running");
+            $"while [ ! -e {Go} ] && [ -d {Folder} ]; do sleep 0.05; done; rmdir {Folder}/running");
         await gateway.UntilAsync("quorate");
         for (int i = 0; i < 20; i++)
         {
@@ -168,7 +227,7 @@ public sealed class HookTests : SimulatedFixture
         string last = (await gateway.UntilAloneAsync()).Text("ringId")!;
         // The gateway's loop has handed it to the hook when the events have it.
         await gateway.UntilChangeAsync(change => change.GetProperty("ringId").GetString() == last, last);
-        await File.WriteAllTextAsync(go, "");
+        await File.WriteAllTextAsync(Go, "");
         await UntilAsync("^" + last + "$");
         string[] lines = await File.ReadAllLinesAsync(Told);
         Assert.That(lines, Has.None.EqualTo("two"));
@@ -214,6 +273,11 @@ public sealed class HookTests : SimulatedFixture
             return true;
         }
     }
+
+    // A command that notes the beginning and the end of each call. In one state, it waits until the file Go exists.
+    private string HoldAt(string state, string then = "true") =>
+        $"echo begins $QUORUM_STATE $QUORUM_REASON >>{Told}; if [ $QUORUM_STATE = {state} ]; then " +
+        $"while [ ! -e {Go} ] && [ -d {Folder} ]; do sleep 0.05; done; {then}; fi; echo ends $QUORUM_STATE >>{Told}";
 
     private Task UntilAsync(string pattern) => Wait.UntilAsync(
         () => File.Exists(Told) && File.ReadLines(Told).Any(line =>

@@ -17,7 +17,7 @@ public sealed class ServiceManagerTests : SimulatedFixture
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [
                 GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint, "--assurance", "live",
-                "--state-file", Path.Combine(Folder, "state"),
+                "--state-file", Path.Combine(Folder, "state"), "--on-change", "true", "--on-change-timeout", "1m",
             ],
             [new("NOTIFY_SOCKET", path), new("WATCHDOG_USEC", "30000000")],
             keepOutput: true));
@@ -36,7 +36,7 @@ public sealed class ServiceManagerTests : SimulatedFixture
         await UntilAsync("STATUS=unknown");
         await UntilAsync("WATCHDOG=1");
         gateway.Process.Signal(NodeProcess.Terminate);
-        await UntilAsync("STOPPING=1");
+        Assert.That(await UntilAsync("STOPPING=1"), Does.EndWith("\nEXTEND_TIMEOUT_USEC=130000000"), "for two calls");
         Assert.That((await gateway.Process.WaitAsync(Wait.Bound)).ExitCode, Is.Zero);
 
         async Task<string> UntilAsync(string start)

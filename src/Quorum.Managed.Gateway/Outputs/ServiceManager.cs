@@ -13,6 +13,9 @@ internal sealed class ServiceManager : IDisposable
     private const long ShortestWatchdog = 20_000;
     private const long LongestWatchdog = 3_600_000_000;
 
+    // The time for everything else that the gateway does at its end.
+    private static readonly TimeSpan StopMargin = TimeSpan.FromSeconds(10);
+
     private readonly OutputProblems _problems;
     private readonly ILogger<ServiceManager> _logger;
     private readonly Lock _lock = new();
@@ -25,7 +28,11 @@ internal sealed class ServiceManager : IDisposable
     // The status that the manager has got. Null until it has got READY.
     private string? _sent;
 
-    public ServiceManager(IHostApplicationLifetime lifetime, OutputProblems problems, ILogger<ServiceManager> logger)
+    public ServiceManager(
+        IHostApplicationLifetime lifetime,
+        GatewayOptions options,
+        OutputProblems problems,
+        ILogger<ServiceManager> logger)
     {
         _problems = problems;
         _logger = logger;
@@ -41,7 +48,11 @@ internal sealed class ServiceManager : IDisposable
             WatchdogInterval = TimeSpan.FromMicroseconds(Math.Clamp(limit, ShortestWatchdog, LongestWatchdog) / 2);
         }
 
-        lifetime.ApplicationStopping.Register(() => Send("STOPPING=1"));
+        // At the end, a running call of the command can take its whole time, and so can the last call. The unit's
+        // TimeoutStopSec only fits the default of --on-change-timeout.
+        long stopTime = (long)((2 * options.OnChangeTimeout) + StopMargin).TotalMicroseconds;
+        string extension = options.OnChange is null ? "" : $"\nEXTEND_TIMEOUT_USEC={stopTime}";
+        lifetime.ApplicationStopping.Register(() => Send("STOPPING=1" + extension));
     }
 
     // How often to send the watchdog signal: after half of the service manager's limit. Null if the manager does not
