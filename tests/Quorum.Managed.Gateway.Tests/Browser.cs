@@ -73,6 +73,25 @@ internal sealed partial class Browser : IAsyncDisposable
         }
     }
 
+    /// <summary>The value of an expression in JavaScript.</summary>
+    public async Task<JsonElement> EvaluateAsync(string expression)
+    {
+        JsonElement answer = await CallAsync("Runtime.evaluate", new { expression });
+        return answer.GetProperty("result").GetProperty("value");
+    }
+
+    /// <summary>Returns when a condition in JavaScript holds.</summary>
+    public async Task UntilAsync(string condition)
+    {
+        using CancellationTokenSource limit = new(Wait.Bound);
+        using PeriodicTimer pause = new(Pause);
+        while (!(await EvaluateAsync(condition)).GetBoolean())
+        {
+            Assert.That(limit.IsCancellationRequested, Is.False, $"{condition} is false in '{await ReadAsync()}'");
+            await pause.WaitForNextTickAsync();
+        }
+    }
+
     /// <summary>Takes a picture of a scheme, light or dark, at a width. Makes its folder.</summary>
     public async Task PhotographAsync(string path, string scheme, int width)
     {
@@ -117,12 +136,6 @@ internal sealed partial class Browser : IAsyncDisposable
         }
 
         await _process.DisposeAsync();
-    }
-
-    private async Task<JsonElement> EvaluateAsync(string expression)
-    {
-        JsonElement answer = await CallAsync("Runtime.evaluate", new { expression });
-        return answer.GetProperty("result").GetProperty("value");
     }
 
     private async Task<JsonElement> CallAsync(string method, object parameters)

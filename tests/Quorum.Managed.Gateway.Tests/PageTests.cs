@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Gateway.Tests;
@@ -11,6 +12,26 @@ public sealed class PageTests : SimulatedFixture
 {
     private const int Stop = 19;
     private const int Continue = 18;
+    private const string NotRunning = "<pacemaker-result><status code=\"102\"/></pacemaker-result>";
+
+    // The texts outside the banner and the footer that are not dimmed, or whose contrast is below WCAG's 4.5:1.
+    private const string BadlyDimmed = """
+        (() => {
+          const rgb = color => color.match(/[\d.]+/g).slice(0, 3).map(Number);
+          const linear = value => value <= 10 ? value / 3294 : ((value / 255 + .055) / 1.055) ** 2.4;
+          const light = ([r, g, b]) => .2126 * linear(r) + .7152 * linear(g) + .0722 * linear(b) + .05;
+          const opacity = item => item ? getComputedStyle(item).opacity * opacity(item.parentElement) : 1;
+          const paper = rgb(getComputedStyle(document.body).backgroundColor);
+          return [...document.querySelectorAll("main :is(p, li, dt, dd, th, td, span, time)")]
+            .filter(item => item.checkVisibility() && !item.closest("#banner"))
+            .filter(item => {
+              const part = opacity(item);
+              const ink = rgb(getComputedStyle(item).color).map((value, i) => part * value + (1 - part) * paper[i]);
+              return part === 1 || Math.max(light(ink) / light(paper), light(paper) / light(ink)) < 4.5;
+            })
+            .map(item => item.textContent).join("|");
+        })()
+        """;
 
     private static readonly string? Pictures = Environment.GetEnvironmentVariable("QUORUM_TEST_PICTURES");
 
@@ -23,16 +44,15 @@ public sealed class PageTests : SimulatedFixture
     [Test]
     public async Task Page_follows_the_states_and_says_unknown_when_it_loses_the_gateway()
     {
-        await using GatewayProcess gateway = await StartLiveAsync("--leader", "billing");
+        await using GatewayProcess gateway = await StartLiveAsync();
         await gateway.UntilAsync("quorate");
-        await using Browser browser = await Browser.OpenAsync(gateway.Address, Path.Combine(Folder, "browser"));
+        await using Browser browser = await OpenAsync(gateway.Address);
         string text = await browser.ReadUntilAsync("Quorate – quorum");
         Assert.Multiple(() =>
         {
             Assert.That(text, Does.Contain("Cluster simulated, knet, seen by node 1"));
             Assert.That(text, Does.Contain("3 of 3, quorum 2"));
             Assert.That(text, Does.Contain("node1 (this node)"));
-            Assert.That(text, Does.Contain("Leader of billing: not known."));
             Assert.That(text, Does.Match(@"node2\s+member\s+1\s+link 0 up"));
         });
         await PhotographAsync(browser, "quorate");
@@ -58,14 +78,10 @@ public sealed class PageTests : SimulatedFixture
     public async Task Page_reports_what_Pacemaker_knows_of_the_nodes()
     {
         FakeCrmMon pacemaker = new(Folder, FakeCrmMon.Answer(node2: "online standby", node3: "unclean"));
-        await using GatewayProcess gateway = await GatewayProcess.StartAsync(
-            NodeProcess.Start(
-                [GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint, "--assurance", "live"],
-                [pacemaker.SearchPath],
-                keepOutput: true));
+        await using GatewayProcess gateway = await StartBesideAsync(pacemaker);
         await gateway.UntilAsync("quorate");
         Simulator.Cluster.Partition([1, 2], [3]);
-        await using Browser browser = await Browser.OpenAsync(gateway.Address, Path.Combine(Folder, "browser"));
+        await using Browser browser = await OpenAsync(gateway.Address);
         string text = await browser.ReadUntilAsync("absent, not fenced yet");
         Assert.That(text, Does.Match(@"node1 \(this node\)\s+member\s+1"));
         Assert.That(text, Does.Match(@"node2\s+member, standby\s+1"));
@@ -80,7 +96,7 @@ public sealed class PageTests : SimulatedFixture
     {
         await using GatewayProcess gateway = await StartLiveAsync();
         await gateway.UntilAsync("quorate");
-        await using Browser browser = await Browser.OpenAsync(gateway.Address, Path.Combine(Folder, "browser"));
+        await using Browser browser = await OpenAsync(gateway.Address);
         await browser.ReadUntilAsync("Quorate – quorum");
         gateway.Process.Signal(Stop);
         string text = await browser.ReadUntilAsync("this page has no contact with the gateway");
@@ -88,6 +104,113 @@ public sealed class PageTests : SimulatedFixture
         gateway.Process.Signal(Continue);
         await browser.ReadUntilAsync("Quorate – quorum");
     }
+
+    [Test]
+    public async Task Nobody_leads_only_if_this_node_would_hear_of_a_leader()
+    {
+        string name = "test" + Guid.NewGuid().ToString("N").PadRight(60, 'w');
+        string key = "quorum_managed.leader." + name;
+        await using GatewayProcess gateway = await StartBesideAsync(NoPacemaker(), "--leader", name);
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync($"{name}: nobody.");
+        await PhotographAsync(browser, "nobody");
+        Simulator.SetKey(key, CmapValue.Of("version=1 token=7 since=1"));
+        await browser.ReadUntilAsync($"{name}: this node.");
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await browser.ReadUntilAsync($"{name}: not known, because this node is not quorate.");
+        Simulator.SetKey(key, null);
+        Simulator.Cluster.Heal();
+        await browser.ReadUntilAsync($"{name}: nobody.");
+    }
+
+    [Test]
+    public async Task Each_fact_of_a_lost_gateway_is_dimmed_and_still_readable([Values("light", "dark")] string scheme)
+    {
+        Simulator.SetKey("quorum_managed.leader.billing", CmapValue.Of("version=1 token=7 since=1"));
+        await using GatewayProcess gateway = await StartBesideAsync(NoPacemaker(), "--leader", "billing");
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Leader of billing: this node.");
+        gateway.Process.Signal(NodeProcess.Kill);
+        await browser.ReadUntilAsync("this page has no contact with the gateway");
+        await browser.PhotographAsync(Path.Combine(Pictures ?? Folder, $"quorum-page-dim-{scheme}.png"), scheme, 1000);
+        Assert.That((await browser.EvaluateAsync(BadlyDimmed)).GetString(), Is.Empty);
+    }
+
+    [Test]
+    public async Task Age_grows_while_the_gateway_is_silent()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Quorate – quorum");
+        gateway.Process.Signal(Stop);
+        await browser.ReadUntilAsync("this page has no contact with the gateway");
+        await browser.UntilAsync("parseFloat(document.getElementById('age').textContent) > 12");
+    }
+
+    [Test]
+    public async Task Stream_that_hangs_is_replaced()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Relay relay = new(gateway);
+        await using Browser browser = await OpenAsync(relay.Address);
+        await browser.ReadUntilAsync("Quorate – quorum");
+        relay.ForgetConnections();
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await browser.ReadUntilAsync("Not quorate – quorum");
+    }
+
+    [Test]
+    public async Task Start_of_the_gateway_is_not_the_start_of_quorum()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        Assert.That(
+            await browser.ReadUntilAsync("Quorate, ring "),
+            Does.Contain("\nAt least since ").And.Contain("The gateway started"));
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await browser.ReadUntilAsync("Not quorate, ring ");
+        Assert.That(await browser.ReadAsync(), Does.Contain("\nSince "));
+    }
+
+    [Test]
+    public async Task Members_and_ring_are_empty_without_corosync()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Members\n1 2 3");
+        Simulator.Cluster.Kill(1);
+        Assert.That(await browser.ReadUntilAsync("Unknown – quorum"), Does.Contain("Members\n–\nRing\n–\n"));
+    }
+
+    [Test]
+    public async Task Minority_has_no_majority_and_reads_the_reason_first()
+    {
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await using GatewayProcess gateway = await StartLiveAsync();
+        string reason = (await gateway.GetUntilAsync(
+            "/status", static answer => answer.Text("explanation") is not null, "the reason")).Text("explanation")!;
+        await using Browser browser = await OpenAsync(gateway.Address);
+        string text = await browser.ReadUntilAsync(reason);
+        Assert.That(text, Does.Contain("Majority\nno"));
+        Assert.That(text[..text.IndexOf(reason, StringComparison.Ordinal)], Does.Match(@"ince [^\n]+\s+$"));
+    }
+
+    [Test]
+    public async Task Pacemaker_is_missed_only_after_it_has_run()
+    {
+        FakeCrmMon pacemaker = NoPacemaker();
+        await using GatewayProcess gateway = await StartBesideAsync(pacemaker);
+        await using Browser browser = await OpenAsync(gateway.Address);
+        Assert.That(await browser.ReadUntilAsync("Pacemaker does not run"), Does.Not.Contain("Not known: Pacemaker"));
+        await pacemaker.SayAsync(FakeCrmMon.Answer());
+        await browser.ReadUntilAsync("Pacemaker was asked at ");
+        await pacemaker.SayAsync(NotRunning);
+        await browser.ReadUntilAsync("Not known: Pacemaker. Pacemaker does not run");
+    }
+
+    private FakeCrmMon NoPacemaker() => new(Folder, NotRunning, constraints: "<constraints/>");
+
+    private Task<Browser> OpenAsync(string address) => Browser.OpenAsync(address, Path.Combine(Folder, "browser"));
 
     // No width makes a person scroll sideways.
     private async Task PhotographAsync(Browser browser, string name)

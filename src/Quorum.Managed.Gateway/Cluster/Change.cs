@@ -35,9 +35,8 @@ internal sealed record Change(
         };
 
     // Whether to report this change to a receiver that already knows the last one. A renewed proof is not reported. The
-    // start of a gateway is not reported either, because a command that stops its work at each "unknown" would then
-    // stop it at every upgrade. But if the start takes long, it is reported, because work from before the start may
-    // still be running.
+    // start of a gateway is not reported either, because it says nothing about the cluster. But if the start takes
+    // long, it is reported, because work from before the start may still be running.
     public bool IsNewsAfter(Change? last, TimeSpan sinceStart) =>
         last is null ? !IsOnTheWay || sinceStart > LongestStart
         : IsOnTheWay && last.State == QuorumState.Unknown ? false

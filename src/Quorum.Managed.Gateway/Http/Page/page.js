@@ -3,22 +3,34 @@
 // A page that hears nothing says "unknown": an old "quorate" would be a wrong yes.
 
 const heartbeatLimit = 12000;
+// How long a stream may stay silent before the page opens another one. A connection can hang without an error.
+const retryAfter = { [EventSource.CONNECTING]: 5000, [EventSource.OPEN]: heartbeatLimit, [EventSource.CLOSED]: 2000 };
+// As many changes as the gateway keeps.
+const mostChanges = 20;
 // As many lines as quorum status has.
 const mostProblems = 12;
 const marks = { quorate: "✓", inquorate: "✕", unknown: "?" };
 const words = { quorate: "Quorate", inquorate: "Not quorate", unknown: "Unknown" };
 
 let last = null;
-let lastHeard = Date.now();
-// The viewer's clock can be set. This one cannot, but stands still while some machines sleep.
-let lastHeardSteady = performance.now();
-let lostSince = null;
+let lastHeard = now();
+let events = null;
+let lastAttempt = null;
 
 const element = id => document.getElementById(id);
 const clock = text => new Date(text).toLocaleTimeString();
 // The rest of an error is advice, which /status has.
 const firstSentence = text => text.replace(/\. .*$/s, ".");
 const date = text => new Date(text).toLocaleString();
+
+// The viewer's clock can be set. The steady one cannot, but it stops while some machines sleep.
+function now() {
+  return { wall: Date.now(), steady: performance.now() };
+}
+
+function elapsed(moment) {
+  return Math.max(Date.now() - moment.wall, performance.now() - moment.steady);
+}
 
 function set(id, text) {
   const target = element(id);
@@ -49,7 +61,10 @@ function detail(status) {
     return "Unknown since " + clock(status.since) + ": " + status.reasonText
       + (status.error ? ". " + firstSentence(status.error) : ".");
   }
-  return "Since " + date(status.since) + (status.changing ? ", and the membership is changing." : ".");
+  // If the gateway has seen no other state, this one may be older than the gateway.
+  const sawItBegin = status.changes.some(change => change.state !== status.state);
+  return (sawItBegin ? "Since " : "At least since ") + date(status.since)
+    + (status.changing ? ", and the membership is changing." : ".");
 }
 
 function linkText(link, member) {
@@ -108,7 +123,7 @@ function showProblems(status) {
     lines.push(make("li",
       "There are " + (status.problemCount - shown.length) + " more problems. See 'quorum status --json'.", "bad"));
   }
-  if (status.pacemaker && status.pacemaker.error) {
+  if (status.pacemaker && status.pacemaker.error && status.pacemaker.inUse) {
     lines.push(make("li", "Not known: Pacemaker. " + status.pacemaker.error, "unsure"));
   }
   for (const output of status.outputs.filter(each => each.error !== null)) {
@@ -118,17 +133,47 @@ function showProblems(status) {
   element("problems").replaceChildren(...lines);
 }
 
+// Pacemaker is asked less often than corosync, in a large cluster only every few minutes.
+function showPacemaker({ pacemaker, time }) {
+  const text = pacemaker === null ? ""
+    : pacemaker.error === null ? "Pacemaker was asked at " + clock(Date.parse(time) - 1000 * pacemaker.ageSeconds) + "."
+    : pacemaker.inUse ? "" : pacemaker.error;
+  element("pacemaker").hidden = text === "";
+  set("pacemaker", text);
+}
+
+// A node that is not quorate does not hear of a new leader, so the one that it knows may be a former one.
+function leaderText(leader, status) {
+  if (!status.quorate) {
+    return "not known, because this node " + (status.state === "unknown" ? "may not be" : "is not") + " quorate.";
+  }
+  if (leader.node !== null) {
+    return (leader.leadsHere ? "this node" : leader.name || "node " + leader.node) + ".";
+  }
+  return leader.nobodyLeads ? "nobody."
+    : "not known. " + (leader.error ? firstSentence(leader.error) : "See 'quorum leaders'.");
+}
+
+function changeLine(time, text, className) {
+  const item = document.createElement("li");
+  const when = make("time", date(time));
+  when.dateTime = time;
+  item.append(when, make("span", text, className));
+  return item;
+}
+
 function showChanges(status) {
-  element("changes").replaceChildren(...status.changes.map(change => {
-    const item = document.createElement("li");
-    const when = make("time", date(change.time));
-    when.dateTime = change.time;
+  const lines = status.changes.map(change => {
+    const ring = change.state === "unknown" ? ", last ring " : ", ring ";
     const what = words[change.state] + (change.reasonText ? " (" + change.reasonText + ")" : "")
-      + (change.ringId ? ", ring " + change.ringId + ", members " + change.members.join(" ") : "");
-    item.append(when, make("span", what,
-      change.state === "quorate" ? "good" : change.state === "inquorate" ? "bad" : "unsure"));
-    return item;
-  }));
+      + (change.ringId ? ring + change.ringId + ", members " + change.members.join(" ") : "");
+    return changeLine(change.time, what,
+      change.state === "quorate" ? "good" : change.state === "inquorate" ? "bad" : "unsure");
+  });
+  if (lines.length < mostChanges) {
+    lines.push(changeLine(status.gatewayStartedAt, "The gateway started, and knows nothing earlier"));
+  }
+  element("changes").replaceChildren(...lines);
 }
 
 // What the state file and the command are told.
@@ -136,18 +181,36 @@ function leaseText(lease) {
   return lease.state === "unknown" ? "none: " + lease.reasonText : words[lease.state].toLowerCase();
 }
 
-function showState(state) {
-  lostSince = null;
-  document.body.classList.remove("stale");
-  banner(state.state, detail(state));
-  set("members", state.members.length === 0 ? "–" : state.members.join(" "));
-  set("ring", state.ringId || "–");
-  set("age", state.ageSeconds === null ? "–" : state.ageSeconds.toFixed(1) + " s ago");
-  set("exclusive", state.exclusive === null ? "–" : state.exclusive ? "yes" : "no");
+// The field exclusive is null without quorum. With wait_for_all, even a majority can lack quorum.
+function majorityText({ state, exclusive, votes }) {
+  if (state === "inquorate") {
+    return votes !== null && 2 * votes.total > votes.expected ? "–" : "no";
+  }
+  return exclusive === null ? "–" : exclusive ? "yes" : "no";
+}
+
+// The age grows between events too.
+function showAge() {
+  if (last === null || last.ageSeconds === null) {
+    set("age", "–");
+    return;
+  }
+  const seconds = last.ageSeconds + elapsed(lastHeard) / 1000;
+  set("age", seconds < 120 ? seconds.toFixed(1) + " s ago" : Math.floor(seconds / 60) + " min ago");
+}
+
+function showState(status) {
+  // An unknown state still has the members and the ring that corosync reported last.
+  const isKnown = status.state !== "unknown";
+  document.body.className = isKnown ? "" : "unconfirmed";
+  banner(status.state, detail(status));
+  set("members", isKnown && status.members.join(" ") || "–");
+  set("ring", isKnown && status.ringId || "–");
+  set("exclusive", majorityText(status));
+  showAge();
 }
 
 function showStatus(status) {
-  last = status;
   showState(status);
   set("cluster", (status.clusterName === null ? "Cluster's name not known" : "Cluster " + status.clusterName)
     + (status.transport ? ", " + status.transport : "")
@@ -162,52 +225,51 @@ function showStatus(status) {
   }
   element("leaders").hidden = status.leaders.length === 0;
   element("leaders").replaceChildren(...status.leaders.map(leader => make("li",
-    "Leader of " + leader.election + ": " + (leader.leadsHere ? "this node"
-      : leader.node === null ? "not known" : leader.name || "node " + leader.node) + ".")));
+    "Leader of " + leader.election + ": " + leaderText(leader, status))));
   showProblems(status);
+  showPacemaker(status);
   showNodes(status);
   showChanges(status);
 }
 
-function hear() {
-  lastHeard = Date.now();
-  lastHeardSteady = performance.now();
+// A heartbeat has only some fields of the status. Each stream begins with a whole status.
+function hear(message) {
+  lastHeard = now();
+  last = { ...last, ...JSON.parse(message.data) };
+  return last;
 }
 
 // The gateway is silent: what it said before may be over.
 function lose() {
-  if (lostSince === null) {
-    lostSince = new Date(lastHeard);
-    document.body.classList.add("stale");
-    banner("unknown", "Unknown since " + lostSince.toLocaleTimeString() + ": this page has no contact with the gateway"
-      + (last === null ? "." : ". It last said: " + words[last.state].toLowerCase() + "."));
-  }
+  document.body.className = "stale";
+  banner("unknown", "Unknown since " + clock(lastHeard.wall) + ": this page has no contact with the gateway"
+    + (last === null ? "." : ". It last said: " + words[last.state].toLowerCase() + "."));
 }
 
 function connect() {
-  const events = new EventSource("events");
-  events.addEventListener("status", message => {
-    hear();
-    showStatus(JSON.parse(message.data));
-  });
-  events.addEventListener("heartbeat", message => {
-    hear();
-    const state = JSON.parse(message.data);
-    last = Object.assign({}, last, state);
-    showState(state);
-  });
+  lastAttempt = now();
+  events = new EventSource("events");
+  events.addEventListener("status", message => showStatus(hear(message)));
+  events.addEventListener("heartbeat", message => showState(hear(message)));
+  // The page opens the next stream itself, because a browser gives up for good after some failures.
   events.onerror = () => {
+    events.close();
     lose();
-    // A browser gives up for good after some failures.
-    if (events.readyState === EventSource.CLOSED) {
-      setTimeout(connect, 2000);
-    }
   };
 }
 
-connect();
-setInterval(() => {
-  if (Date.now() - lastHeard > heartbeatLimit || performance.now() - lastHeardSteady > heartbeatLimit) {
+function watch() {
+  showAge();
+  if (elapsed(lastHeard) > heartbeatLimit) {
     lose();
   }
-}, 1000);
+  if (Math.min(elapsed(lastHeard), elapsed(lastAttempt)) > retryAfter[events.readyState]) {
+    events.close();
+    connect();
+  }
+}
+
+connect();
+setInterval(watch, 500);
+// A browser slows down the timers of a hidden tab.
+document.addEventListener("visibilitychange", watch);
