@@ -24,6 +24,7 @@ namespace Quorum.Managed.Hosting;
 /// <c>error</c> is the message of a current failure, such as a lost connection to corosync.
 /// </description></item>
 /// </list>
+/// <para>In each text, a control character is replaced with a question mark.</para>
 /// </remarks>
 public sealed class LeaderHealthCheck : IHealthCheck
 {
@@ -43,8 +44,8 @@ public sealed class LeaderHealthCheck : IHealthCheck
         Exception? error = _election.Error;
 
         // That a term has ended, or that none begins, is no failure of this process.
-        error = error is NotLeadingException ? null : error;
-        string node = leader?.NodeName ?? leader?.NodeId.ToString() ?? "";
+        error = error is null or NotLeadingException ? null : Shorten(error);
+        string node = PrintableText.Of(leader?.NodeName ?? leader?.NodeId.ToString() ?? "");
         Dictionary<string, object> data = new(StringComparer.Ordinal) { ["leads"] = leads };
         if (leader is not null)
         {
@@ -54,7 +55,7 @@ public sealed class LeaderHealthCheck : IHealthCheck
 
         if (leader?.Value is { } value)
         {
-            data["value"] = value;
+            data["value"] = PrintableText.Of(value);
         }
 
         if (error is not null)
@@ -67,6 +68,20 @@ public sealed class LeaderHealthCheck : IHealthCheck
             : $"Nobody is known to lead {_election.Name}.";
         HealthStatus status = leads || leader is not null ? HealthStatus.Healthy : context.Registration.FailureStatus;
         return Task.FromResult(new HealthCheckResult(status, text, error, data));
+    }
+
+    // .NET logs the exception at each failing check, with its stack trace and its inner exceptions. So the result gets
+    // a copy that has only the message, with printable text.
+    private static Exception Shorten(Exception error)
+    {
+        string message = PrintableText.Of(error.Message);
+        return error switch
+        {
+            { StackTrace: null, InnerException: null }
+                when string.Equals(message, error.Message, StringComparison.Ordinal) => error,
+            QuorumException failure => new QuorumException(failure.Error, failure.Errno, failure.Stage, message),
+            _ => new InvalidOperationException(message),
+        };
     }
 }
 
@@ -82,6 +97,7 @@ public static class LeaderHealthChecksBuilderExtensions
     /// process. With Pacemaker, the check can be healthy although no process runs the leader's work, because the chosen
     /// node counts as the leader. The result's <see cref="HealthCheckResult.Exception"/> is set only for a real
     /// failure, whereas <see cref="ILeaderElection.Error"/> is also set after a lost term and while no term can begin.
+    /// The exception has the failure's message, but no stack trace.
     /// </remarks>
     /// <param name="builder">The builder to add the health check to.</param>
     /// <param name="election">The name of the election.</param>

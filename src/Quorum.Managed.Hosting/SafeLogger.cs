@@ -1,9 +1,13 @@
+using System.Collections.ObjectModel;
 using Microsoft.Extensions.Logging;
 
 namespace Quorum.Managed.Hosting;
 
 // A logger can throw, for example if its disk is full. Many lines of this library are logged inside the user's work or
 // calls, where that error would count as the user's. So a line that cannot be logged is dropped.
+//
+// Any text in a line can come from another process or node, so its control characters are replaced here.
+//
 // getLogger returns null while there is no logger.
 internal sealed class SafeLogger(Func<ILogger?> getLogger) : ILogger
 {
@@ -28,5 +32,22 @@ internal sealed class SafeLogger(Func<ILogger?> getLogger) : ILogger
         TState state,
         Exception? exception,
         Func<TState, Exception?, string> formatter) =>
-        UserCode.Run(level => getLogger()?.Log(level, eventId, state, exception, formatter), logLevel);
+        UserCode.Run(
+            level => getLogger()?.Log(
+                level,
+                eventId,
+                new PrintableLine(formatter(state, exception), state as IEnumerable<KeyValuePair<string, object?>>),
+                exception,
+                static (line, _) => line.ToString()),
+            logLevel);
+
+    // Structured loggers do not use the text, but build their own from the fields.
+    private sealed class PrintableLine(string text, IEnumerable<KeyValuePair<string, object?>>? fields)
+        : ReadOnlyCollection<KeyValuePair<string, object?>>([.. (fields ?? []).Select(Printable)])
+    {
+        public override string ToString() => PrintableText.Of(text);
+
+        private static KeyValuePair<string, object?> Printable(KeyValuePair<string, object?> field) =>
+            field.Value is string value ? new(field.Key, PrintableText.Of(value)) : field;
+    }
 }
