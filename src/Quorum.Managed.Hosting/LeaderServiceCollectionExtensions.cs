@@ -24,8 +24,8 @@ public static class LeaderServiceCollectionExtensions
     /// </para>
     /// <para>
     /// If you register several elections, inject each one by its name, as in
-    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. Without that attribute, a service gets the election
-    /// that was registered first, and a warning is logged.
+    /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. If a service lacks that attribute, the host does
+    /// not start.
     /// </para>
     /// </remarks>
     /// <param name="services">The service collection to add the election to.</param>

@@ -27,7 +27,7 @@ internal abstract class LifetimeService : IHostedLifecycleService
     // The host calls this before it starts any service.
     public virtual Task StartingAsync(CancellationToken cancellationToken)
     {
-        _services.GetRequiredService<MissingKeys>().WarnOnce();
+        _services.GetRequiredService<MissingKeys>().CheckOnce();
         _services.GetRequiredService<UnreadSettings>().WarnOnce();
         return Task.CompletedTask;
     }

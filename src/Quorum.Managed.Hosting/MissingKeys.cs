@@ -7,29 +7,29 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorum.Managed.Hosting;
 
-// Warns of code that takes an election or a monitor without a key in a host that has several. Such code is not refused,
-// because it may mean the one that it gets.
+// Finds code that takes an election or a monitor without a key in a host that has several. For an election that is
+// refused, because the order of the registrations would decide which jobs exclude each other. For a monitor it is only
+// a warning, because the usual monitor has no key.
 //
 // The container does not say for whom it resolves a service. So this class reads the constructors that the container
-// calls. Of a factory, an endpoint or a controller it learns only that somebody has asked. The warnings do not say what
-// the code gets, because that depends on the container.
+// calls. Of a factory, an endpoint or a controller it learns only that somebody has asked.
 internal sealed class MissingKeys(IServiceCollection registered, IServiceProvider services)
 {
-    // For each monitor and election, the classes of the background services that were constructed with it.
-    private static readonly ConditionalWeakTable<object, ConcurrentDictionary<Type, bool>> Users = [];
+    // For each monitor, the classes of the background services that were constructed with it.
+    private static readonly ConditionalWeakTable<IQuorumMonitor, ConcurrentDictionary<Type, bool>> Users = [];
 
-    private readonly Lock _lock = new();
     private readonly string[] _elections = KeysOf<LeaderElection>(registered);
     private readonly string[] _monitors = KeysOf<QuorumMonitor>(registered);
     private int _hasStarted;
-    private bool _isFirstTaken;
-    private Action? _warnIfTaken;
+
+    // A program that registers ILeaderElection itself has made its choice.
+    private bool ElectionNeedsKey => _elections.Length > 1 && FindWithoutKey<ILeaderElection>() is FirstElection;
 
     public static void AddTo(IServiceCollection registered) =>
         registered.TryAddSingleton(provider => new MissingKeys(registered, provider));
 
-    public static void AddUser(object condition, Type service) =>
-        Users.GetValue(condition, static _ => [])[service] = true;
+    public static void AddUser(IQuorumMonitor monitor, Type service) =>
+        Users.GetValue(monitor, static _ => [])[service] = true;
 
     // The parameters of the constructors that the container calls. It prefers the longest constructor.
     public static IEnumerable<ParameterInfo> ParametersOf(IServiceCollection registered) => registered
@@ -41,17 +41,17 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         .SelectMany(static constructor => constructor.GetParameters());
 
     // Call it when the hosted services have been created.
-    public void WarnOnce()
+    public void CheckOnce()
     {
         if (Interlocked.Exchange(ref _hasStarted, 1) != 0)
         {
             return;
         }
 
-        // A program that registers ILeaderElection itself has made its choice.
-        if (_elections.Length > 1 && FindWithoutKey<ILeaderElection>() is FirstElection first)
+        // A scoped service would fail only at its first use, and another container may never ask FirstElection.
+        if (ElectionNeedsKey && FindServicesWithoutKey().Length > 0)
         {
-            WarnOfElections(first.Name, new SafeLogger(services.GetRequiredService<ILogger<LeaderElection>>()));
+            throw ElectionWithoutKey();
         }
 
         if (_monitors.Length > 0 && services.GetService<QuorumMonitor>() is { } monitor)
@@ -75,57 +75,38 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
     private static string CallsFor<T>(string[] keys) =>
         string.Join(" or ", keys.Select(static key => $"GetRequiredKeyedService<{typeof(T).Name}>(\"{key}\")"));
 
-    // The background services that have this monitor or election, but not through one of these parameters.
-    private static string[] FindOtherUsers(object condition, ParameterInfo[] parameters) =>
+    // The background services that have this monitor, but not through one of these parameters.
+    private static string[] FindOtherUsers(IQuorumMonitor monitor, ParameterInfo[] parameters) =>
     [
-        .. Users.GetValue(condition, static _ => []).Keys
+        .. Users.GetValue(monitor, static _ => []).Keys
             .Where(service => !parameters.Any(each => each.Member.DeclaringType == service))
             .Select(static service => service.Name)
             .Order(StringComparer.Ordinal),
     ];
 
-    private LeaderElection TakeFirstElection(string name)
+    private LeaderElection TakeFirstElection(string name) => ElectionNeedsKey
+        ? throw ElectionWithoutKey()
+        : services.GetRequiredKeyedService<LeaderElection>(name);
+
+    private string[] FindServicesWithoutKey() =>
+    [
+        .. ParametersOf(registered)
+            .Where(static each => each.ParameterType == typeof(ILeaderElection) && KeyOf(each) is null)
+            .Select(static each => each.Member.DeclaringType!.Name)
+            .Distinct(StringComparer.Ordinal),
+    ];
+
+    // A service that gets another election than its running processes have would run twice during the deployment.
+    private InvalidOperationException ElectionWithoutKey()
     {
-        Action? warn;
-        lock (_lock)
-        {
-            _isFirstTaken = true;
-            warn = _warnIfTaken;
-        }
-
-        warn?.Invoke();
-        return services.GetRequiredKeyedService<LeaderElection>(name);
-    }
-
-    private void WarnOfElections(string first, ILogger logger)
-    {
-        ParameterInfo[] parameters = FindParameters<ILeaderElection>();
-        ParameterInfo[] withoutKey = Array.FindAll(parameters, static each => KeyOf(each) is null);
-        foreach (ParameterInfo parameter in withoutKey)
-        {
-            logger.ElectionWithoutKey(parameter.Member.DeclaringType!.Name, LinesFor(parameter, _elections));
-        }
-
-        // The container asks only once, so these constructors hide whoever else asks.
-        if (withoutKey.Length > 0)
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            if (!_isFirstTaken)
-            {
-                _warnIfTaken = () => Warn("An endpoint, a controller or other code");
-                return;
-            }
-        }
-
-        string[] suspects = FindOtherUsers(services.GetRequiredKeyedService<LeaderElection>(first), parameters);
-        Warn(string.Join(" or ", suspects.DefaultIfEmpty("A factory").Append("other code")));
-
-        void Warn(string who) => logger.ElectionWithoutKey(
-            who, $"{CallsFor<ILeaderElection>(_elections)}, or [FromKeyedServices(\"NAME\")] on a parameter");
+        string who = string.Join(" and ", FindServicesWithoutKey().DefaultIfEmpty("A factory or other code"));
+        string first = _elections[0];
+        return new InvalidOperationException(
+            $"{who} must name its election, because the host has several: '{string.Join("', '", _elections)}'. Without "
+            + $"a key it has had '{first}' so far, which is added first, unless you have just added or moved that "
+            + "election or use the container Lamar. Keep the election that it has had, as with "
+            + $"[FromKeyedServices(\"{first}\")] on the parameter or {CallsFor<ILeaderElection>([first])}. To give it "
+            + "another one, stop all of its running processes first, or its work runs twice.");
     }
 
     // The monitor of AddQuorumMonitor has no key, so it is normal to take it without one. A forgotten key shows in
@@ -160,14 +141,8 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         [.. ParametersOf(registered).Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T)))];
 
     // The registration of the election without a key.
-    public sealed class FirstElection : ServiceDescriptor
-    {
-        public FirstElection(string name)
-            : base(
-                typeof(ILeaderElection),
-                provider => provider.GetRequiredService<MissingKeys>().TakeFirstElection(name),
-                ServiceLifetime.Singleton) => Name = name;
-
-        public string Name { get; }
-    }
+    public sealed class FirstElection(string name) : ServiceDescriptor(
+        typeof(ILeaderElection),
+        provider => provider.GetRequiredService<MissingKeys>().TakeFirstElection(name),
+        ServiceLifetime.Singleton);
 }

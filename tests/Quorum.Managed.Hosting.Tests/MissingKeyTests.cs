@@ -6,7 +6,7 @@ using Pages;
 
 namespace Quorum.Managed.Hosting.Tests;
 
-/// <summary>A host with several elections or monitors warns of code that takes one without a key.</summary>
+/// <summary>Among several, an election without a key is refused, and a monitor without one is warned of.</summary>
 public sealed class MissingKeyTests
 {
     private const string Nowhere = "abstract:quorum-without-daemon";
@@ -19,33 +19,39 @@ public sealed class MissingKeyTests
     public void Create() => _builder = Host.CreateEmptyApplicationBuilder(null);
 
     [Test]
-    public async Task Each_service_without_a_key_gets_the_first_election_and_is_named_with_the_correction()
+    public async Task Service_without_a_key_stops_the_start_and_learns_its_election_so_far([Values] bool isHosted)
     {
-        Services.AddHostedService<Job>();
         TwoJobs.AddJobs(_builder);
-        Services.AddScoped<Helper>();
-
-        string[] warnings = await RunAsync(static services => Assert.That(
-            services.GetService<ILeaderElection>(), Is.SameAs(services.GetKeyedService<LeaderElection>("billing"))));
-
-        Assert.That(warnings.Select(static line => line.Split(' ')[0]), Is.EqualTo(["Job", "Helper"]));
-        Assert.That(warnings, Has.None.Contains("'billing'"), "another container can give another election");
-        Assert.That(warnings[0], Does.Contain("[FromKeyedServices(\"reports\")] ILeaderElection election"));
+        _ = isHosted ? Services.AddHostedService<Job>() : Services.AddScoped<Helper>();
+        await Assert.ThatAsync(
+            () => RunAsync(),
+            Throws.InvalidOperationException.With.Message.StartsWith(isHosted ? "Job " : "Helper ")
+                .And.Message.Contains("has had 'billing'")
+                .And.Message.Contains("[FromKeyedServices(\"billing\")]"));
     }
 
     [Test]
-    public async Task Service_of_a_factory_is_named_if_the_factory_gives_no_key([Values(null, "billing")] string? key)
+    public async Task Factory_is_refused_if_it_gives_no_key([Values(null, "billing")] string? key)
     {
         TwoJobs.AddJobs(_builder);
         Services.AddHostedService(services => new Job(services.GetRequiredKeyedService<ILeaderElection>(key)));
-        Assert.That(await RunAsync(), key is null ? Has.One.Items.And.All.StartsWith("Job ") : Is.Empty);
+        await Assert.ThatAsync(() => RunAsync(), key is null ? Throws.InvalidOperationException : Throws.Nothing);
     }
 
     [Test]
-    public async Task Code_that_asks_without_a_key_after_the_start_is_warned_of_then()
+    public async Task Code_that_asks_without_a_key_after_the_start_is_refused_then()
     {
         TwoJobs.AddJobs(_builder);
-        Assert.That(await RunAsync(static services => services.GetService<ILeaderElection>()), Has.One.Items);
+        await RunAsync(static services =>
+            Assert.That(services.GetService<ILeaderElection>, Throws.InvalidOperationException));
+    }
+
+    [Test]
+    public async Task Service_that_takes_an_election_of_the_program_by_its_class_starts()
+    {
+        TwoJobs.AddJobs(_builder);
+        Services.AddSingleton(static _ => new LeaderElection("mine")).AddSingleton<Concrete>();
+        Assert.That(await RunAsync(), Is.Empty);
     }
 
     [Test]
@@ -70,7 +76,7 @@ public sealed class MissingKeyTests
         TwoJobs.AddJobs(_builder);
         Services.AddSingleton(static services => services.GetRequiredKeyedService<ILeaderElection>("reports"));
         Services.AddHostedService<Job>();
-        Assert.That(await RunAsync(), Is.Empty);
+        Assert.That(await RunAsync(static services => _ = services.GetServices<ILeaderElection>()), Is.Empty);
     }
 
     [Test]
@@ -113,12 +119,14 @@ public sealed class MissingKeyTests
         await host.StopAsync();
         return
         [
-            .. logs.GetSnapshot().Where(static line => line is { Level: LogLevel.Warning, Id.Id: 24 or 25 or 26 })
+            .. logs.GetSnapshot().Where(static line => line is { Level: LogLevel.Warning, Id.Id: 25 or 26 })
                 .Select(static line => line.Message),
         ];
     }
 
     private sealed record Helper(ILeaderElection Election);
+
+    private sealed record Concrete(LeaderElection Election);
 
     private sealed class Job(ILeaderElection election) : LeaderBackgroundService(election)
     {
