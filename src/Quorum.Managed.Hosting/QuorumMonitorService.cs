@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Quorum.Managed.Hosting;
@@ -9,11 +10,18 @@ internal sealed class QuorumMonitorService(
 {
     private readonly QuorumMonitor _monitor = monitor;
     private readonly SafeLogger _logger = new(logger);
+    private readonly IgnoredLease _ignoredLease = services.GetRequiredService<IgnoredLease>();
 
     public override TimeSpan ExitDelay { get; } = services.GetStartSettings(key).ExitDelay;
 
     public override bool HasNameOf(object owner) =>
         string.Equals((owner as IQuorumMonitor)?.Name, _monitor.Name, StringComparison.Ordinal);
+
+    public override Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _ignoredLease.Check(_monitor, key);
+        return base.StartingAsync(cancellationToken);
+    }
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {

@@ -135,6 +135,7 @@ public static class QuorumServiceCollectionExtensions
         services.AddStartSettings();
         MissingKeys.AddTo(services);
         UnreadSettings.AddTo(services);
+        IgnoredLease.AddTo(services);
         ServiceHost.AddTo(services);
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<QuorumMonitorSettings>, QuorumMonitorSettingsValidator>());

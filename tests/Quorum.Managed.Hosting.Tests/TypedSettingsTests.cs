@@ -21,7 +21,7 @@ public sealed class TypedSettingsTests
     [TestCase("Quorum:Restart", null)]
     public async Task Key_that_is_no_setting_is_logged_and_the_host_starts(string key, string? meant)
     {
-        string[] warnings = await StartAsync([(key, "Leased"), ("Quorum:Endpoint", Nowhere)], AddMonitor);
+        string[] warnings = await StartAsync([(key, "None"), ("Quorum:Endpoint", Nowhere)], AddMonitor);
         Assert.That(warnings, Has.Length.EqualTo(1));
         Assert.That(warnings[0], Does.StartWith(key + " ").And.Contains(meant is null ? "Settings" : $"mean {meant}?"));
     }
@@ -49,7 +49,7 @@ public sealed class TypedSettingsTests
     [Test]
     public async Task Mistyped_section_is_logged()
     {
-        string[] warnings = await StartAsync([("Qourum:Assurance", "Leased"), ("Work:Name", "x")], AddMonitor);
+        string[] warnings = await StartAsync([("Qourum:Assurance", "None"), ("Work:Name", "x")], AddMonitor);
         Assert.That(warnings, Has.Length.EqualTo(1));
         Assert.That(warnings[0], Does.Contain("Qourum:Assurance").And.Contains("mean Quorum:Assurance?"));
     }

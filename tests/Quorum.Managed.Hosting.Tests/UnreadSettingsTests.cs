@@ -32,7 +32,7 @@ public sealed class UnreadSettingsTests
     [Test]
     public async Task Options_of_a_monitor_are_warned_of_once_and_not_applied([Values] Way way)
     {
-        _builder.Configuration.AddInMemoryCollection([new("Mine:Assurance", "Leased")]);
+        _builder.Configuration.AddInMemoryCollection([new("Mine:Assurance", "None")]);
         Register<QuorumMonitorOptions>(way);
         Services.AddOptions<QuorumMonitorOptions>().ValidateOnStart();
         Services.AddQuorumMonitor().AddLeaderElection("billing");
