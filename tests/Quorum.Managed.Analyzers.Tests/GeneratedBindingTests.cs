@@ -38,6 +38,11 @@ public sealed class GeneratedBindingTests
     [TestCase("services.Configure<Nested>(nested => { })")]
     public Task Call_that_loses_nothing_is_not_reported(string call) => CheckAsync(call, Generated);
 
+    [Test]
+    public void Lost_keys_fail_the_build() => Assert.That(
+        new GeneratedBindingAnalyzer().SupportedDiagnostics.Single().DefaultSeverity,
+        Is.EqualTo(Microsoft.CodeAnalysis.DiagnosticSeverity.Error));
+
     private static Task CheckAsync(string call, string generated) => Code.CheckAsync(
         new GeneratedBindingAnalyzer(),
         $$"""

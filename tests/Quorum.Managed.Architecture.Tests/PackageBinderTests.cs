@@ -1,6 +1,6 @@
 namespace Quorum.Managed.Architecture.Tests;
 
-/// <summary>A build warns with QM0005 exactly if the options that its program binds lose their keys.</summary>
+/// <summary>A build fails with QM0005 exactly if the options that its program binds lose their keys.</summary>
 [Parallelizable]
 [Category(Lane.Slow)]
 public sealed class PackageBinderTests
@@ -36,16 +36,22 @@ public sealed class PackageBinderTests
     [TestCase("build -p:PublishAot=true -p:EnableConfigurationBindingGenerator=false", false, Category = Lane.Rare)]
     [TestCase("build -p:IsAotCompatible=true", false, Category = Lane.Rare)]
     [TestCase("publish -p:PublishTrimmed=true", true, Category = Lane.Rare)]
-    public async Task Build_warns_if_and_only_if_Strict_is_lost(string command, bool isLost)
+    public async Task Build_fails_if_and_only_if_Strict_is_lost(string command, bool isLost)
     {
         // A folder of its own, because a build that has nothing to compile does not repeat its warnings.
         string files = Path.Combine(PackageFeed.Folder, "binder-" + TestContext.CurrentContext.Test.ID);
-        string output = await PackageFeed.RunAsync(
-            ["dotnet", .. command.Split(' '), _project, "--artifacts-path", files, "-o", files]);
+        string[] build = ["dotnet", .. command.Split(' '), _project, "--artifacts-path", files, "-o", files];
+        string output = (await PackageFeed.EndAsync(build)).Output;
+        Assert.That(
+            output.Split('\n').Where(static line => line.Contains("error QM", StringComparison.Ordinal)).Distinct(),
+            Has.Exactly(isLost ? 2 : 0).Items.And.All.Match("QM0005.*'RunWhileQuorateOptions'.*GetValue"));
+
+        if (isLost)
+        {
+            output = await PackageFeed.RunAsync([.. build, "-p:NoWarn=QM0005"]);
+        }
+
         Assert.That(
             await PackageFeed.RunAsync(Path.Combine(files, "Binder")), Is.EqualTo($"{!isLost} {!isLost}\n"), output);
-        Assert.That(
-            output.Split('\n').Where(static line => line.Contains("warning QM", StringComparison.Ordinal)).Distinct(),
-            Has.Exactly(isLost ? 2 : 0).Items.And.All.Match("QM0005.*'RunWhileQuorateOptions'.*GetValue"));
     }
 }
