@@ -6,19 +6,25 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Quorum.Managed.Analyzers;
 
 /// <summary>
-/// QM0001: work that is passed to <c>RunWhileQuorateAsync</c>, or done by a <c>QuorateBackgroundService</c>, ignores
-/// its token. Work that ends at once, or that checks a monitor itself, does not need the token.
+/// QM0001: work that runs while this node is quorate, or while this process leads, ignores its token. Work that ends at
+/// once, or that watches its monitor or its term itself, does not need the token.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class IgnoredTokenAnalyzer() : QuorumAnalyzer(Rules.IgnoredToken, Analyze)
 {
     private static void Analyze(OperationAnalysisContext context)
     {
-        foreach (Work work in Work.Find(context, "Quorate"))
+        Analyze(context, "Quorate", static operation => Is(operation, "IQuorumMonitor"));
+        Analyze(context, "Leader", WatchesTerm);
+    }
+
+    private static void Analyze(OperationAnalysisContext context, string condition, Func<IOperation, bool> isWatch)
+    {
+        foreach (Work work in Work.Find(context, condition))
         {
             if (!work.UsesToken
                 && work.Body.Descendants().Any(GoesOn)
-                && !WatchesQuorum(work.Body, context.Operation.SemanticModel!, []))
+                && !new Watches(isWatch, context.Operation.SemanticModel!).AreIn(work.Body))
             {
                 context.ReportDiagnostic(Diagnostic.Create(Rules.IgnoredToken, work.Location));
             }
@@ -38,27 +44,43 @@ public sealed class IgnoredTokenAnalyzer() : QuorumAnalyzer(Rules.IgnoredToken, 
         _ => false,
     };
 
-    // Whether this code, or code that it calls, uses a monitor, or a variable that comes from a monitor, for example
-    // the token QuorumLost.
-    private static bool WatchesQuorum(IOperation body, SemanticModel model, HashSet<ISymbol> followed) =>
-        body.Descendants().Any(operation => IsMonitor(operation) || operation switch
+    // A term or an election that is passed on counts, because the other code may watch it. The members named here do
+    // not show that the term has ended.
+    private static bool WatchesTerm(IOperation operation) =>
+        (Is(operation, "Leadership") || Is(operation, "ILeaderElection"))
+        && operation.Parent is not (
+            IPropertyReferenceOperation { Property.Name: "FencingToken" or "Since" or "Name" }
+            or IInvocationOperation { TargetMethod.Name: "TokenRefused" });
+
+    private static bool Is(IOperation operation, string typeName) =>
+        operation.Type is { } type
+        && type.AllInterfaces.Prepend<ITypeSymbol>(type).Any(each => each.Name == typeName && Rules.IsOurs(each));
+
+    // Finds the operations by which work watches its quorum or its term.
+    private sealed class Watches(Func<IOperation, bool> isWatch, SemanticModel model)
+    {
+        private readonly HashSet<ISymbol> _followed = new(SymbolEqualityComparer.Default);
+
+        // Whether this code, or code that it calls, has such an operation, or a variable that comes from one, for
+        // example the token QuorumLost.
+        public bool AreIn(IOperation body) => body.Descendants().Any(operation => isWatch(operation) || operation switch
         {
             ILocalReferenceOperation { Local: { } local } => Rules.Root(operation).Descendants()
                 .OfType<IVariableDeclaratorOperation>()
                 .Where(declared => SymbolEqualityComparer.Default.Equals(declared.Symbol, local))
-                .Any(static declared => declared.Descendants().Any(IsMonitor)),
-            IInvocationOperation call => WatchesQuorum(call.TargetMethod, model, followed),
-            IPropertyReferenceOperation { Property.GetMethod: { } getter } => WatchesQuorum(getter, model, followed),
+                .Any(declared => !IsElection(local) && declared.Descendants().Any(isWatch)),
+            IInvocationOperation call => AreIn(call.TargetMethod),
+            IPropertyReferenceOperation { Property.GetMethod: { } getter } => AreIn(getter),
             _ => false,
         });
 
-    private static bool WatchesQuorum(IMethodSymbol method, SemanticModel model, HashSet<ISymbol> followed) =>
-        followed.Add(method.OriginalDefinition)
-        && Work.BodyOf(method.OriginalDefinition, model) is { } body
-        && WatchesQuorum(body, model, followed);
+        // For an election, only its use counts, and not the code that has created it.
+        private static bool IsElection(ILocalSymbol local) =>
+            local.Type.Name.EndsWith("LeaderElection", StringComparison.Ordinal);
 
-    private static bool IsMonitor(IOperation operation) =>
-        operation.Type is { } type && (IsMonitor(type) || type.AllInterfaces.Any(IsMonitor));
-
-    private static bool IsMonitor(ITypeSymbol type) => type.Name == "IQuorumMonitor" && Rules.IsOurs(type);
+        private bool AreIn(IMethodSymbol method) =>
+            _followed.Add(method.OriginalDefinition)
+            && Work.BodyOf(method.OriginalDefinition, model) is { } body
+            && AreIn(body);
+    }
 }

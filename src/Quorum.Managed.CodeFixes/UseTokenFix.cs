@@ -36,16 +36,18 @@ public sealed class UseTokenFix() : QuorumFix("QM0001")
         }
     }
 
-    // Returns null if there is not exactly one parameter. For example, delegate { ... } has none.
+    // The token is the last parameter. Returns null if it has no declaration, as in delegate { ... }.
     private static ParameterSyntax? Parameter(SyntaxNode work) => work switch
     {
         SimpleLambdaExpressionSyntax simple => simple.Parameter,
-        ParenthesizedLambdaExpressionSyntax { ParameterList.Parameters: { Count: 1 } list } => list[0],
-        AnonymousMethodExpressionSyntax { ParameterList.Parameters: { Count: 1 } list } => list[0],
-        MethodDeclarationSyntax { ParameterList.Parameters: { Count: 1 } list } => list[0],
-        LocalFunctionStatementSyntax { ParameterList.Parameters: { Count: 1 } list } => list[0],
-        _ => null,
+        ParenthesizedLambdaExpressionSyntax lambda when NeedsDiscards(lambda) => null,
+        _ => work.ChildNodes().OfType<ParameterListSyntax>().FirstOrDefault()?.Parameters.LastOrDefault(),
     };
+
+    // If the second parameter of (_, _) gets a name, the first becomes a variable, which "_ = ..." would then assign.
+    private static bool NeedsDiscards(ParenthesizedLambdaExpressionSyntax lambda) =>
+        lambda.ParameterList.Parameters.Count(static each => each.Identifier.Text == "_") > 1
+        && lambda.Body.DescendantTokens().Any(static each => each.Text == "_");
 
     // Returns the calls that accept a token but do not get one. Each comes with the name of the parameter, if the call
     // must name it.
@@ -119,7 +121,8 @@ public sealed class UseTokenFix() : QuorumFix("QM0001")
         Dictionary<InvocationExpressionSyntax, string?> calls)
     {
         // If the work already uses the name "token", it means something else there, so choose another name.
-        string unnamed = work.DescendantTokens().Any(static each => each.Text == "token") ? "quorumLost" : "token";
+        string other = parameter.Parent is ParameterListSyntax { Parameters.Count: > 1 } ? "termLost" : "quorumLost";
+        string unnamed = work.DescendantTokens().Any(static each => each.Text == "token") ? other : "token";
         string name = parameter.Identifier.Text == "_" ? unnamed : parameter.Identifier.Text;
         return root.ReplaceNodes(
             calls.Keys.Cast<SyntaxNode>().Append(parameter),

@@ -101,6 +101,16 @@ public sealed class CodeFixTests
     public Task Connection_is_declared_with_using(string code, string? expected) =>
         CheckAsync(new NotDisposedAnalyzer(), new DisposeFix(), code, expected);
 
+    [TestCase("(term, lost) => Work()", "(term, lost) => Work(lost)")]
+    [TestCase("(_, _) => Work()", "(_, token) => Work(token)")]
+    [TestCase("async (_, _) => { _ = flag; await Work(); }", null)]
+    public Task Token_of_a_leader_is_passed_on(string work, string? expected) => CheckAsync(
+        new IgnoredTokenAnalyzer(),
+        new UseTokenFix(),
+        work,
+        expected,
+        static each => Code.Around($"await default(ILeaderElection)!.RunWhileLeaderAsync({each});"));
+
     // The fix must not close a connection that is still in use.
     [TestCase("ValueTask<bool> Ask() { var c = QuorumConnection.Connect(); return c.GetQuorateAsync(); }")]
     [TestCase("var c = QuorumConnection.Connect(); _ = c.GetQuorateAsync().AsTask();")]

@@ -67,5 +67,35 @@ public sealed class IgnoredTokenTests
                 }
                 """));
 
+    [TestCase("«async (term, lost) => { while (true) await Work(); }»")]
+    [TestCase("«(term, _) => Named((int)term.FencingToken)»")]
+    [TestCase("«async (term, _) => { var token = term.FencingToken; await Work(); term.TokenRefused(token); }»")]
+    [TestCase("«async (_, _) => { Log(election.Name); await Work(); }»")]
+    [TestCase("«(_, _) => Work(monitor.QuorumLost)»")]
+    [TestCase("(_, lost) => Work(lost)")]
+    [TestCase("(term, _) => Work(term.Lost)")]
+    [TestCase("async (term, _) => { while (true) await term.WaitForTimeAsync(default); }")]
+    [TestCase("async (term, _) => { while (term.Remaining > TimeSpan.Zero) await Work(); }")]
+    [TestCase("async (_, _) => { while (election.Current is not null) await Work(); }")]
+    [TestCase("(term, _) => passOn(term)")]
+    [TestCase("(_, _) => Task.CompletedTask")]
+    public Task Work_of_a_leader_must_use_its_token_or_watch_its_term(string work) => CheckAsync(
+        "ILeaderElection election = null!; Func<Leadership, Task> passOn = null!; "
+        + $"await election.RunWhileLeaderAsync({work});");
+
+    [TestCase("«ExecuteWhileLeaderAsync»(Leadership term, CancellationToken lost) => Work();")]
+    [TestCase("ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost) => Work(lost);")]
+    public Task Service_of_a_leader_must_use_its_token(string method) =>
+        Code.CheckAsync(
+            new IgnoredTokenAnalyzer(),
+            Code.Around(
+                "",
+                $$"""
+                private sealed class Service(ILeaderElection election) : LeaderBackgroundService(election)
+                {
+                    protected override Task {{method}}
+                }
+                """));
+
     private static Task CheckAsync(string code) => Code.CheckAsync(new IgnoredTokenAnalyzer(), Code.Around(code));
 }
