@@ -13,7 +13,25 @@ public sealed class ReturnedWorkTests
     {
         string[] warnings = await RunAsync(static (_, _) => Task.CompletedTask);
         Assert.That(warnings, Has.Length.EqualTo(1));
-        Assert.That(warnings[0], Does.StartWith("Job has returned").And.Contain("given up the lead of billing"));
+        Assert.That(warnings[0], Does.StartWith("Job has returned").And.Contain("asks for the lead of billing"));
+    }
+
+    [Test]
+    public async Task Work_that_returns_beside_another_job_is_said_to_run_nowhere()
+    {
+        FakeLogger logger = new();
+        await using FakeLeaderElection election = new("billing");
+        using Job other = new(election, new FakeLogger(), static (_, lost) => Task.Delay(Timeout.Infinite, lost));
+        using Job job = new(election, logger, static (_, _) => Task.CompletedTask);
+        election.Lead();
+        await other.StartAsync(CancellationToken.None);
+        await Wait.UntilAsync(() => election.Current is not null, "the other job");
+
+        await job.StartAsync(CancellationToken.None);
+        await Wait.ForAsync(job.ExecuteTask!);
+        await other.StopAsync(CancellationToken.None);
+
+        Assert.That(logger.LatestRecord.Message, Does.Contain("now runs nowhere").And.Not.Contain("given up"));
     }
 
     [Test]

@@ -78,9 +78,9 @@ public interface ILeaderElection
     /// </param>
     /// <param name="cancellationToken">Cancels the work and withdraws this call from the election.</param>
     /// <returns>
-    /// <see langword="true"/> if the work returned on its own while this process was still the leader. The process then
-    /// gives up leadership and is no longer a candidate. The result is <see langword="false"/> if leadership ended
-    /// first and <see cref="RunWhileLeaderOptions.Restart"/> is turned off.
+    /// <see langword="true"/> if the work returned on its own while this process was still the leader. Unless another
+    /// call is running, the process then gives up leadership and is no longer a candidate. The result is
+    /// <see langword="false"/> if leadership ended first and <see cref="RunWhileLeaderOptions.Restart"/> is turned off.
     /// </returns>
     /// <exception cref="TimeoutException">
     /// The work was cancelled and did not stop within <see cref="RunWhileLeaderOptions.Grace"/>. It is still running,
