@@ -122,8 +122,14 @@ public static class LeaderHealthChecksBuilderExtensions
         ArgumentException.ThrowIfNullOrEmpty(election);
         return builder.Add(new HealthCheckRegistration(
             name ?? "leader-" + election,
-            provider => new LeaderHealthCheck(provider.GetRequiredKeyedService<ILeaderElection>(election)),
+            provider => provider.GetKeyedService<ILeaderElection>(election) is { } found
+                ? new LeaderHealthCheck(found)
+                : Missing(election, MissingKeys.KeysOf<ILeaderElection>(builder.Services)),
             failureStatus,
             tags));
     }
+
+    private static MissingServiceCheck Missing(string election, string[] known) => new(
+        $"The host has no election '{election}'. Call AddLeaderElection(\"{election}\")"
+        + (known.Length == 0 ? "." : $", or give AddLeader one of these names: '{string.Join("', '", known)}'."));
 }

@@ -60,7 +60,7 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         }
     }
 
-    private static string[] KeysOf<T>(IServiceCollection registered) =>
+    public static string[] KeysOf<T>(IServiceCollection registered) =>
     [
         .. registered.Where(static each => each.ServiceType == typeof(T))
             .Select(static each => each.ServiceKey).OfType<string>().Distinct(StringComparer.Ordinal),
