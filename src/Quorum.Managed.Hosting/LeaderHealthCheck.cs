@@ -39,8 +39,10 @@ public sealed class LeaderHealthCheck : IHealthCheck
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        LeaderInfo? leader = _election.Leader;
+
+        // Current comes first, because it ends a term that has lapsed during a pause of this process.
         bool leads = _election.Current is not null;
+        LeaderInfo? leader = _election.Leader;
         Exception? error = _election.Error;
 
         // That a term has ended, or that none begins, is no failure of this process.

@@ -22,6 +22,7 @@ internal sealed class ElectionStatus : IElectionReports
     private string? _end;
     private SharedTerm? _entered;
     private volatile SharedTerm? _ended;
+    private SharedTerm? _loggedEnd;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
     private bool _hasWarnedOfOneNode;
@@ -100,6 +101,16 @@ internal sealed class ElectionStatus : IElectionReports
         }
     }
 
+    // Makes the next stop a new loss for the log. Entering the term does not: while one job is stopping, the others
+    // enter the same term again, without starting their work.
+    public void WorkStarts()
+    {
+        lock (_lock)
+        {
+            _loggedEnd = null;
+        }
+    }
+
     // Records and logs why the work of a term is told to stop. Only the first call for a term counts, because a late
     // renewal removes the reason. term: null if the stop is planned.
     public void WorkStops(SharedTerm? term)
@@ -123,7 +134,11 @@ internal sealed class ElectionStatus : IElectionReports
             if (reason is not null)
             {
                 _end = HasSuccessor(term) ? null : reason;
-                Post(new IdleReason(reason, HasLed: true));
+                if (term != _loggedEnd)
+                {
+                    _loggedEnd = term;
+                    Post(new IdleReason(reason, HasLed: true));
+                }
             }
         }
     }

@@ -28,6 +28,7 @@ internal sealed class HeardNotices : IDisposable
     private readonly ITimer _expiry;
     private IReadOnlyDictionary<NodeId, ConfiguredNode> _nodes = new Dictionary<NodeId, ConfiguredNode>();
     private LeaderInfo? _leader;
+    private ulong? _ownEndedToken;
 
     // publish: gets each change. probe: sends any message to the board. Both are called under the lock, which keeps the
     // changes in order, and must not block.
@@ -45,6 +46,10 @@ internal sealed class HeardNotices : IDisposable
     public void SetNodes(IReadOnlyDictionary<NodeId, ConfiguredNode> nodes) => Update(() => _nodes = nodes);
 
     public void Forget(IReadOnlyList<CpgMember> left) => Update(() => _heard.RemoveAll(one => left.Any(one.IsFrom)));
+
+    // Drops the notices of an elected term of this process, including those that are still under way. The message about
+    // the term's end would come back only with the next ring if this node is cut off.
+    public void EndOwnTerm(ulong token) => Update(() => _ownEndedToken = Math.Max(token, _ownEndedToken ?? 0));
 
     // Starts the count of probes again, because a change of the ring can lose a probe or a notice.
     public void RingChanged() => Update(() => _heard.ForEach(one =>
@@ -93,7 +98,7 @@ internal sealed class HeardNotices : IDisposable
         {
             change();
             Moment now = _time.Now();
-            _ = _heard.RemoveAll(one => one.End <= now || one.ReturnedProbes >= EnoughProbes);
+            _ = _heard.RemoveAll(one => one.End <= now || one.ReturnedProbes >= EnoughProbes || IsOwnEnded(one));
             foreach (Heard silent in _heard.Where(one => one.Due <= now))
             {
                 silent.NextProbe = null;
@@ -116,6 +121,9 @@ internal sealed class HeardNotices : IDisposable
             }
         }
     }
+
+    private bool IsOwnEnded(Heard heard) =>
+        heard.IsFrom(_self) && heard.Notice.Source == LeaderSource.Election && heard.Notice.Token <= _ownEndedToken;
 
     private LeaderInfo InfoOf(NodeId node, Notice notice) => new(_election, node, notice.Source)
     {

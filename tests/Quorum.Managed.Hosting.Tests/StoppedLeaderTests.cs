@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using Quorum.Managed.Testing;
+using Quorum.Managed.Tests;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>What a process says about a term that it has lost.</summary>
+public sealed class StoppedLeaderTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    // It asks at once, before a message can have brought the news.
+    [Test]
+    public async Task Process_stops_naming_itself_as_soon_as_its_term_is_lost()
+    {
+        SuspendableTimeProvider time = new();
+        FakeLeaderSource source = new();
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
+        await using LeaderElection election = new("billing", options, time, (_, _, _) => source);
+        _ = source.Give(1, time.Now() + (2 * Second));
+        SharedTerm term = await Wait.ForAsync(election.EnterTermAsync(null, CancellationToken.None));
+        await Wait.UntilAsync(() => election.Leader is not null, "the notice");
+
+        term.Forfeit();
+        LeaderInfo? named = election.Leader;
+        term.LeaveAndEndIfLast();
+
+        Assert.That(named, Is.Null);
+    }
+
+    // The test keeps the term, as a second job does that is slower to stop. So the first job enters it again.
+    [Test]
+    public async Task Loss_is_logged_once_unless_work_has_started_again([Values] bool isRenewed)
+    {
+        SuspendableTimeProvider time = new();
+        FakeLeaderSource source = new();
+        await using LeaderElection election = new("billing", null, time, (_, _, _) => source) { Observes = false };
+        ConcurrentQueue<string> logged = new();
+        election.Status.Idled += why => logged.Enqueue(why.Text);
+        FakeTerm given = source.Give(1, time.Now() + (2 * Second));
+        given.Reason = static () => "late";
+        SharedTerm term = await Wait.ForAsync(election.EnterTermAsync(null, CancellationToken.None));
+        RunWhileLeaderOptions once = new() { Restart = false, Grace = Second };
+
+        election.Status.WorkStops(term);
+        if (isRenewed)
+        {
+            await Wait.ForAsync(election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, once));
+        }
+        else
+        {
+            (await Wait.ForAsync(election.EnterTermAsync(null, CancellationToken.None))).LeaveAndEndIfLast();
+        }
+
+        election.Status.WorkStops(term);
+        term.LeaveAndEndIfLast();
+        election.Status.Waits("last");
+        await Wait.UntilAsync(() => logged.Contains("last"), "the last line");
+        Assert.That(logged.Count(static text => text is "late"), Is.EqualTo(isRenewed ? 2 : 1));
+    }
+}
