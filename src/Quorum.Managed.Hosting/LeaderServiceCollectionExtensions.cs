@@ -145,6 +145,7 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
     {
         _election.Changed += OnChanged;
         _election.Status.FailureChanged += OnError;
+        _election.Status.ObservingFailed += OnObservingFailed;
         _election.Status.Idled += OnIdled;
         _election.Status.Warned += OnWarned;
         return base.StartingAsync(cancellationToken);
@@ -189,9 +190,11 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
         }
     }
 
+    private void OnObservingFailed(Exception error) => logger.CannotObserve(_election.Name, error.Message);
+
     private void OnError(Exception? error)
     {
-        if (error is not null)
+        if (error is not null && _election.Status.TryClaimReport(error))
         {
             logger.CannotLead(_election.Name, error.Message);
         }

@@ -15,6 +15,8 @@ internal sealed class ElectionStatus : IElectionReports
     private readonly TimeProvider _time;
     private readonly UserCalls _log = new();
     private Exception? _failure;
+    private Exception? _observingFailure;
+    private bool _candidateMayRepeat;
     private volatile string? _wait;
     private bool _isWaitOrdinary;
     private Moment? _waitingSince;
@@ -30,6 +32,9 @@ internal sealed class ElectionStatus : IElectionReports
     public ElectionStatus(string election, TimeProvider time) => (_election, _time) = (election, time);
 
     public event Action<Exception?>? FailureChanged;
+
+    // Raised for each new reason why this process cannot learn who leads, unless it has a failure as a candidate.
+    public event Action<Exception>? ObservingFailed;
 
     public event Action<string>? Warned;
 
@@ -71,6 +76,36 @@ internal sealed class ElectionStatus : IElectionReports
         {
             Volatile.Write(ref _failure, failure);
             _log.RunOrPost(() => FailureChanged?.Invoke(failure));
+        }
+    }
+
+    // failure: null when this process can observe again.
+    public void ObservingFails(Exception? failure)
+    {
+        lock (_lock)
+        {
+            if (failure is null)
+            {
+                (_observingFailure, _candidateMayRepeat) = (null, false);
+            }
+            else if (Failure is null && !Failures.AreSame(failure, _observingFailure))
+            {
+                (_observingFailure, _candidateMayRepeat) = (failure, true);
+                _log.Post(() => ObservingFailed?.Invoke(failure));
+            }
+        }
+    }
+
+    // For a handler of both events. Returns false if a candidate's failure only repeats the one that ObservingFailed
+    // has just raised. The codes are compared, because the two texts name different services of corosync.
+    public bool TryClaimReport(Exception failure)
+    {
+        lock (_lock)
+        {
+            bool mayRepeat = _candidateMayRepeat;
+            _candidateMayRepeat = false;
+            return !(mayRepeat && failure is QuorumException one && _observingFailure is QuorumException other
+                && (one.Error, one.Errno, one.Stage) == (other.Error, other.Errno, other.Stage));
         }
     }
 
