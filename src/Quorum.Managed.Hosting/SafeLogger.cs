@@ -33,12 +33,12 @@ internal sealed class SafeLogger(Func<ILogger?> getLogger) : ILogger
         Exception? exception,
         Func<TState, Exception?, string> formatter) =>
         UserCode.Run(
-            level => getLogger()?.Log(
-                level,
-                eventId,
-                new PrintableLine(formatter(state, exception), state as IEnumerable<KeyValuePair<string, object?>>),
-                exception,
-                static (line, _) => line.ToString()),
+            level =>
+            {
+                PrintableLine line =
+                    new(formatter(state, exception), state as IEnumerable<KeyValuePair<string, object?>>);
+                getLogger()?.Log(level, eventId, line, exception, static (each, _) => each.ToString());
+            },
             logLevel);
 
     // Structured loggers do not use the text, but build their own from the fields.

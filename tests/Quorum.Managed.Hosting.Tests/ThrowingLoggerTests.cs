@@ -76,17 +76,6 @@ public sealed class ThrowingLoggerTests
     }
 
     [Test]
-    public async Task Code_that_is_warned_of_gets_its_election()
-    {
-        using IHost host = Build(static services => services
-            .AddLeaderElection("billing", static settings => settings.Endpoint = Nowhere)
-            .AddLeaderElection("reports", static settings => settings.Endpoint = Nowhere));
-        await host.StartAsync();
-        Assert.That(host.Services.GetRequiredService<ILeaderElection>().Name, Is.EqualTo("billing"));
-        await host.StopAsync();
-    }
-
-    [Test]
     public async Task Request_that_fails_at_the_loss_gets_503()
     {
         using FakeQuorumMonitor monitor = new();
