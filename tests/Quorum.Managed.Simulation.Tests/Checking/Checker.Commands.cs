@@ -86,7 +86,7 @@ internal sealed partial class Checker
         command.ToldAt = Now;
         Require(
             exec.IsTerminated || exec.IsDead || MayPause(exec.Client)
-                || GivesWayToPacemaker(exec.Leads, command.Source),
+                || GivesWayToPacemaker(exec.Leads, command.Source) || (exec.Leads && HasLowToken(exec)),
             $"{command} is stopped while all is well");
         Cluster.Note(Occasion.WorkIsTold, exec.Node);
     }

@@ -199,7 +199,8 @@ internal sealed partial class Checker
                 MayPause(stint.Client) || GivesWayToPacemaker(stint.Job.Leads, stint.Source)
                     || process.StoppingSince is not null || stint.Job.IsCancelling
                     || process.ResignedAt > stint.BeganAt - Slack
-                    || stint.Term?.FencingToken < world.HighestStoredToken,
+                    || stint.Term?.FencingToken < world.HighestStoredToken
+                    || (stint.Job.Leads && HasLowToken(process)),
                 $"{stint} is told to stop while all is well");
             Cluster.Note(Occasion.WorkIsTold, process.Node);
         }

@@ -51,7 +51,9 @@ internal static class Strangers
     private static void NoteToken(CpgSession session, long token)
     {
         session.Client.Outbid = ((ulong)token, session, Scheduler.Now);
-        session.Daemon.Node.Cluster.Disturb();
+        Cluster cluster = session.Daemon.Node.Cluster;
+        cluster.HighestToken = Math.Max(cluster.HighestToken, (ulong)token);
+        cluster.Disturb();
     }
 
     private static (uint Process, byte[] Message) ToCandidates()

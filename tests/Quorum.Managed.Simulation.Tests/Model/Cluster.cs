@@ -36,6 +36,9 @@ internal sealed class Cluster
     // Whether no clock was set, and nobody has named a token of another scheme.
     public bool AreTokensOfClock { get; set; } = true;
 
+    // The highest token that an elected leader has had, or that a candidate has heard from a stranger.
+    public ulong HighestToken { get; set; }
+
     public bool LosesMessages { get; set; }
 
     // The last fault, repair or new ring; in the future while a fault lasts that keeps any side from working.
