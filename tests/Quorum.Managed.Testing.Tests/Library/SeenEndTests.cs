@@ -14,7 +14,7 @@ public sealed class SeenEndTests
     private static readonly Dictionary<string, Func<ILeaderElection, Leadership, TimeProvider, bool>> ShowsTheEnd = new()
     {
         ["Remaining"] = static (_, term, _) => term.Remaining == TimeSpan.Zero,
-        ["ValidUntil"] = static (_, term, time) => term.ValidUntil <= time.GetUtcNow(),
+        ["ValidUntil"] = static (_, term, time) => time.GetUtcNow() > term.ValidUntil,
         ["Current"] = static (election, _, _) => election.Current is null,
         ["WaitForTimeAsync"] = static (_, term, _) => !term.WaitForTimeAsync(TimeSpan.Zero).IsCompletedSuccessfully,
     };
