@@ -66,8 +66,8 @@ public interface IQuorumMonitor
     /// <summary>Returns the current snapshot, and then a new snapshot after each change.</summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <returns>
-    /// A sequence of snapshots that ends when the monitor is disposed. A slow reader can miss snapshots, but always
-    /// gets the newest one.
+    /// A sequence of snapshots that ends when the monitor is disposed. A slow reader skips to the newest snapshot. If
+    /// quorum was lost and has come back meanwhile, the reader first gets the snapshot of the last loss.
     /// </returns>
     /// <exception cref="OperationCanceledException">The enumeration was cancelled.</exception>
     /// <remarks>

@@ -158,6 +158,22 @@ public sealed class FakeQuorumMonitorTests
         Assert.ThrowsAsync<ObjectDisposedException>(() => monitor.WaitForQuorumAsync().WaitAsync(Bound));
     }
 
+    [Test]
+    public async Task Slow_reader_gets_the_loss_that_it_has_missed_and_then_the_newest_snapshot()
+    {
+        using FakeQuorumMonitor monitor = new();
+        monitor.SetQuorate();
+        monitor.SetInquorate();
+        monitor.SetQuorate();
+        await using IAsyncEnumerator<QuorumSnapshot> reader = monitor.WatchAsync().GetAsyncEnumerator();
+        Assert.That(await reader.MoveNextAsync() && reader.Current.IsQuorate, "an earlier loss is no news");
+        monitor.SetInquorate();
+        monitor.SetQuorate();
+        monitor.SetQuorate([1, 2]);
+        Assert.That(await reader.MoveNextAsync() && reader.Current.State == QuorumState.Inquorate);
+        Assert.That(await reader.MoveNextAsync() && reader.Current == monitor.Current);
+    }
+
     // The callback of the work runs before the library's, as it can on the two threads of a real monitor.
     [Test]
     public async Task Work_that_hears_of_the_loss_from_the_monitor_first_has_not_finished()

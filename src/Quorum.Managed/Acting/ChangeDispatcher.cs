@@ -1,13 +1,17 @@
 namespace Quorum.Managed;
 
 // Raises a Changed event on the thread pool, one change at a time and in order. Post may be called under a lock: it
-// only queues. If the handlers are more than LongestQueue changes behind, the oldest changes are dropped.
+// only queues. If the handlers are more than LongestQueue changes behind, the oldest changes are dropped, except
+// for the last loss among them.
 internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
     where T : class?
 {
     private const int LongestQueue = 1024;
     private readonly Queue<T> _queue = new();
+    private T? _overtakenLoss;
     private bool _running;
+
+    public Func<T, bool> IsLoss { get; init; } = static _ => false;
 
     public bool IsRunning => Volatile.Read(ref _running);
 
@@ -17,7 +21,8 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
         {
             if (_queue.Count == LongestQueue)
             {
-                _queue.Dequeue();
+                T oldest = _queue.Dequeue();
+                _overtakenLoss = IsLoss(oldest) ? oldest : _overtakenLoss;
             }
 
             _queue.Enqueue(change);
@@ -39,7 +44,8 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
             T? next;
             lock (_queue)
             {
-                if (!_queue.TryDequeue(out next))
+                (next, _overtakenLoss) = (_overtakenLoss, null);
+                if (next is null && !_queue.TryDequeue(out next))
                 {
                     _running = false;
                     return;

@@ -5,7 +5,7 @@ namespace Quorum.Managed.Tests;
 public sealed class ChangeDispatcherTests
 {
     [Test]
-    public async Task Handler_that_is_far_behind_gets_the_newest_changes_in_their_order()
+    public async Task Handler_that_is_far_behind_gets_the_last_loss_and_the_newest_changes([Values] bool hasLosses)
     {
         TaskCompletionSource entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource last = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,7 +17,10 @@ public sealed class ChangeDispatcherTests
             released.Wait();
             raised.Add((int)change);
             _ = change is 2000 && last.TrySetResult();
-        });
+        })
+        {
+            IsLoss = change => hasLosses && change is 5 or 7,
+        };
 
         dispatcher.Post(0);
         await Wait.ForAsync(entered.Task);
@@ -28,6 +31,7 @@ public sealed class ChangeDispatcherTests
 
         released.Set();
         await Wait.ForAsync(last.Task);
-        Assert.That(raised, Is.EqualTo(Enumerable.Range(2000 - 1023, 1024).Prepend(0)));
+        int[] first = hasLosses ? [0, 7] : [0];
+        Assert.That(raised, Is.EqualTo(first.Concat(Enumerable.Range(2000 - 1023, 1024))));
     }
 }

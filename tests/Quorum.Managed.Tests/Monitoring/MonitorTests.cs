@@ -167,6 +167,21 @@ public sealed class MonitorTests : MonitorFixture
     }
 
     [Test]
+    public async Task WatchAsync_of_a_slow_reader_never_skips_a_loss()
+    {
+        await MakeQuorateAsync();
+        await using IAsyncEnumerator<QuorumSnapshot> reader = Monitor.WatchAsync().GetAsyncEnumerator();
+        Assert.That(await reader.MoveNextAsync());
+        NodeList members = reader.Current.Members;
+        Daemon.Say(false, new RingId(new NodeId(1), 100), members);
+        await WaitAsync(static snapshot => !snapshot.IsQuorate);
+        Daemon.Say(true, new RingId(new NodeId(1), 104), members);
+        await WaitAsync(static snapshot => snapshot.IsQuorate);
+        Assert.That(await reader.MoveNextAsync() && reader.Current.State == QuorumState.Inquorate);
+        Assert.That(await reader.MoveNextAsync() && reader.Current.IsQuorate);
+    }
+
+    [Test]
     public async Task WatchAsync_gives_the_last_snapshot_and_ends_when_the_monitor_is_disposed()
     {
         await MakeQuorateAsync();

@@ -19,6 +19,9 @@ internal sealed class PublishedSnapshot(
     public TaskCompletionSource Replaced { get; } =
         replaced ?? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // The snapshot that ended the last quorate period; null if none has ended.
+    public QuorumSnapshot? LastLoss { get; init; }
+
     // A caller that reads "not quorate" must find the tokens cancelled. Another thread cancels them, and this waits for
     // it.
     public PublishedSnapshot WaitForLoss()
