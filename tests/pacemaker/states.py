@@ -260,7 +260,7 @@ def stops():
         cluster("exec", 3, "install", *QUORUM, *command)
     run = cluster("exec", 3, "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", *command,
                   "check", "--without", ".", "--timeout", "30s")
-    judge("other user", [f"{run.returncode}: {run.stdout}{run.stderr}"] * (run.returncode != 0))
+    judge("other user", [f"{run.returncode}: {run.stdout}{run.stderr}"] * (run.returncode != 2))
 
     settle()
     forecast = json.loads(quorum(1, "check --without node3 --json").stdout)["without"]["services"]

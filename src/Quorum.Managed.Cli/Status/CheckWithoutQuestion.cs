@@ -66,14 +66,16 @@ internal sealed class CheckWithoutQuestion(QuorumConnectionOptions options, stri
     private static Judgement NotKnown(string why) =>
         new(new QuorumForecast(null, $"Not known: {why}."), [], QuorumDoesNotStay);
 
-    // Whether Pacemaker's answer is missing although it could have been had, which rules out exit code 0. Users who may
-    // not or cannot ask Pacemaker, as in a container, still get the answer about the votes.
-    private static bool IsMissed(PacemakerAnswer pacemaker) => pacemaker.Outcome switch
-    {
-        PacemakerOutcome.NotRunning or PacemakerOutcome.Silent or PacemakerOutcome.OtherCluster => pacemaker.IsInUse,
-        PacemakerOutcome.NotInstalled or PacemakerOutcome.Refused or PacemakerOutcome.TooOld => false,
-        PacemakerOutcome.Answered => false,
-    };
+    private static string WhyNotExplained(StatusReport report) =>
+        report is { State: QuorumState.Unknown, Details.Missing: null }
+            ? "this node's own state is unknown"
+            : "corosync did not report the votes and the nodes"
+                + (report.Details.Missing is { IsLate: true } ? " in time. Give a longer --timeout" : "");
+
+    // Whether the cluster uses Pacemaker and its answer is missing, which rules out exit code 0. That includes users
+    // who may not or cannot ask it, as in a container: root could get a no.
+    private static bool IsMissed(PacemakerAnswer pacemaker) =>
+        pacemaker is { IsInUse: true, Outcome: not PacemakerOutcome.Answered };
 
     // A member that Pacemaker is about to fence or to shut down is as good as gone.
     private static IEnumerable<PacemakerNode> Going(PacemakerView pacemaker, ClusterView view, List<NodeId> named) =>
@@ -94,8 +96,7 @@ internal sealed class CheckWithoutQuestion(QuorumConnectionOptions options, stri
         if (report.Details.Explanation is not { } explanation || view.Part(ClusterPartKind.Configuration).IsMissing)
         {
             // That the node is quorate now is no answer to this question.
-            return NotKnown("corosync did not report the votes and the nodes"
-                + (report.Details.Missing is { IsLate: true } ? " in time. Give a longer --timeout" : ""));
+            return NotKnown(WhyNotExplained(report));
         }
 
         if (WhyNotResolved(view, report.Pacemaker) is { } unknown)

@@ -15,10 +15,10 @@ public sealed class PacemakerOutcomeTests
 
     // codes: one digit for each of Commands.
     [TestCase("Answered", "000001")]
-    [TestCase("NotInstalled", "000022")]
+    [TestCase("NotInstalled", "000222")]
     [TestCase("NotRunning", "000222")]
-    [TestCase("Refused", "000022")]
-    [TestCase("TooOld", "000022")]
+    [TestCase("Refused", "000222")]
+    [TestCase("TooOld", "000222")]
     [TestCase("Silent", "000222")]
     [TestCase("OtherCluster", "000222")]
     public async Task Each_command_says_why_the_answer_of_a_used_Pacemaker_is_missing(string outcome, string codes)
