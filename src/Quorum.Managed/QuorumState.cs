@@ -96,12 +96,13 @@ public enum QuorumUnknownReason
     AwaitingDevice = 10,
 
     /// <summary>
-    /// corosync reports that this node is quorate, but the monitor cannot get a lease. The current members lack a
-    /// majority of the votes configured in corosync.conf. Occurs only with <see cref="QuorumAssurance.Leased"/>.
+    /// corosync reports that this node is quorate, but the current members lack a majority of the votes configured in
+    /// corosync.conf. <see cref="QuorumSnapshot.Error"/> gives the details.
     /// </summary>
     /// <remarks>
-    /// This happens, for example, in a two-node cluster that has lost a node. <see cref="QuorumSnapshot.Error"/> gives
-    /// the details.
+    /// With <see cref="QuorumAssurance.Leased"/>, there is then no lease, for example in a two-node cluster that has
+    /// lost a node. With <see cref="QuorumAssurance.Live"/>, this occurs only if <c>two_node: 1</c> is left over in a
+    /// cluster that has more than two nodes with votes.
     /// </remarks>
     NotExclusive = 11,
 }
@@ -167,8 +168,8 @@ internal static class QuorumStateNames
             "corosync says quorate, but the lease has ended, and no message has come back to renew it",
         QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, but it cannot give a lease",
         QuorumUnknownReason.AwaitingDevice => "nodes have left, and the quorum device has yet to vote",
-        QuorumUnknownReason.NotExclusive =>
-            "the members lack the majority of the votes in corosync.conf, so there is no lease",
+        QuorumUnknownReason.NotExclusive => "the members lack the majority of the votes in corosync.conf"
+            + (isLeased == true ? ", so there is no lease" : ""),
     };
 #pragma warning restore CS8524
 

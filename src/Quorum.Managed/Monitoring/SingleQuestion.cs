@@ -58,6 +58,7 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
             identity,
             new MonitorClock(),
             static _ => { });
+        records.Members = () => core.Facts.Newest?.Members;
         try
         {
             SingleAnswer answer = await new SingleQuestion(core, half)
@@ -123,6 +124,7 @@ internal sealed class SingleQuestion(MonitorCore core, TimeSpan proofTimeout)
             // The daemon has answered "quorate", but a stall is not ruled out yet. The next reading of its record of
             // stalls may do that, so give up only if there is an error and proofTimeout has passed.
             QuorumUnknownReason.Settling => now.Error is not null && _lastLook - _start > proofTimeout ? answer : null,
+            QuorumUnknownReason.NotExclusive => answer,
             _ when now.Error is { } error => throw Rethrow(error),
             _ when facts.Answer is null => null,
             QuorumUnknownReason.None when !now.IsChanging => answer,
