@@ -67,6 +67,7 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
         (false, { IsTwoNode: true, Nodes.Count: 2 }) =>
             "this cluster has two_node: 1. After a cut both nodes stay quorate and both run the command, unless fencing "
             + "ends one of them.",
+        (false, { HasLeftOverTwoNode: true } votes) => UnsafeSetting.FirstOf(votes)?.Text,
         (false, { } votes) when UnsafeSetting.FirstOf(votes) is { } setting =>
             $"two sides of this cluster can run the command at once. {setting.Text}",
         (false, { HasDevice: false } votes) when _snapshot.IsExclusive == false =>

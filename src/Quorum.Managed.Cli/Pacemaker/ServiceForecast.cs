@@ -38,11 +38,11 @@ internal enum NoForecast
     // No other node takes services.
     NoNodeLeft,
 
-    // The cluster has no Pacemaker, or this user may not or cannot ask it, as in a container.
+    // The cluster has no Pacemaker.
     PacemakerNotAvailable,
 
-    // The cluster uses Pacemaker and nothing shows that this user cannot ask it, but no usable answer came. Also used
-    // if the result depends on whether yellow nodes take services, and that could not be read.
+    // The cluster uses Pacemaker, but no usable answer came. Also used if the result depends on whether yellow nodes
+    // take services, and that could not be read.
     PacemakerMissed,
 
     // corosync's last answer is about another membership than Pacemaker's.

@@ -164,10 +164,12 @@ internal sealed class StateFile(
             return _not;
         }
 
-        // Without a lease, corosync's answer is valid for as long as the monitor accepts it.
+        // Without a lease, corosync's answer is valid for as long as the monitor accepts it. The clocks are read
+        // before the age, or a pause between the readings would be added to that time.
+        (Moment now, DateTimeOffset wallNow) = (_clock.Now(), DateTimeOffset.UtcNow);
         TimeSpan left = monitors.MaxStaleness - (monitor.ConfirmationAge ?? TimeSpan.Zero);
-        Moment end = snapshot.LeasedUntil ?? _clock.Now() + left;
-        DateTimeOffset wallEnd = snapshot.ValidUntil ?? DateTimeOffset.UtcNow + left;
+        Moment end = snapshot.LeasedUntil ?? now + left;
+        DateTimeOffset wallEnd = snapshot.ValidUntil ?? wallNow + left;
         return StateFileContent.Quorate(format, end, wallEnd.UtcDateTime, ring);
     }
 }
