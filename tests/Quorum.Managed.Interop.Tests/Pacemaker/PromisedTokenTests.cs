@@ -81,6 +81,12 @@ public sealed class PromisedTokenTests
         Assert.That(await OnAsync(2, "corosync-cmapctl", "-g", Key), Does.Contain($" token={nextToken} "));
         Assert.That(cluster.Fencings, Is.Empty);
 
+        // The agent restores a token from its state file. So only this shows that it still uses the stored entry, which
+        // is all that is left after a reboot.
+        Assert.That(
+            await OnAsync(2, "cibadmin", "--query", "--xpath", "//nvpair[@id='quorum-leaders-leader-token-billing']"),
+            Does.Contain($"value=\"{nextToken}\""));
+
         Task<string> OnAsync(int node, params string[] command) => cluster.RunAsync(["exec", $"{node}", .. command]);
     }
 }

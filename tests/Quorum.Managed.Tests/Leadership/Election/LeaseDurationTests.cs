@@ -23,7 +23,7 @@ public sealed class LeaseDurationTests
     [TestCase(600, 600, 600)]
     [TestCase(15, 30, 15)]
     [TestCase(30, 15, 15)]
-    [TestCase(15, 0, 4, Description = "an older version")]
+    [TestCase(15, 0, 4, Description = "a candidate that names no duration")]
     [TestCase(15, null, 4, Description = "a candidate that has not answered")]
     public void Leader_that_hears_nothing_leads_for_the_shortest_duration(int own, int? other, int lasts)
     {
