@@ -129,16 +129,19 @@ public sealed class QuorumSimulator : IAsyncDisposable
     /// <param name="key">The key's name, which must be 1 to 255 bytes long in UTF-8 and must not contain a NUL.</param>
     /// <param name="value">
     /// The value to set, or <see langword="null"/> to remove a key that this method has set. The value must be at most
-    /// 16385 bytes long. Clients can read a text value only if it has at most 16384 bytes.
+    /// 16385 bytes long, and a text at most 16384 bytes.
     /// </param>
     /// <exception cref="ArgumentException">The key or the value is not valid.</exception>
     public void SetKey(string key, CmapValue? value)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         _ = new CmapGetRequest(key); // checks the key
-        if (value?.ToBytes().Length > ReceivedCmapGet.LargestRoom)
+
+        // A text also needs space for its NUL.
+        int longest = ReceivedCmapGet.LargestRoom - (value?.Type == CmapValueType.Text ? 1 : 0);
+        if (value?.ToBytes().Length > longest)
         {
-            throw new ArgumentException($"The value exceeds {ReceivedCmapGet.LargestRoom} bytes.", nameof(value));
+            throw new ArgumentException($"The value exceeds {longest} bytes.", nameof(value));
         }
 
         lock (Cluster.Mutex)

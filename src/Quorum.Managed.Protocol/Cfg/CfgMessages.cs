@@ -95,8 +95,7 @@ public readonly record struct GetNodeAddressesRequest(NodeId NodeId) : IWireRequ
 /// </param>
 /// <remarks>
 /// <para>
-/// corosync reports the address family of the first link. <see cref="WriteTo"/> differs from corosync in this respect,
-/// and writes the family of the last address.
+/// The message has one address family, that of the first link. So an address of the other family is read wrongly.
 /// </para>
 /// <para>Before version 3.1.10, corosync omits addresses that begin with two zero bytes, such as ::1.</para>
 /// <para>Source: protocol-docs/cfg.md, "GET_NODE_ADDRS".</para>
@@ -149,12 +148,12 @@ public readonly record struct GetNodeAddressesResponse(
         int count = Addresses?.Count ?? 0;
         WireWriter writer = WireWriter.ForResponse(
             destination, GetNodeAddressesRequest.ResponseId, SizeOf(count), Error);
-        uint family = CfgLayout.Addresses.IPv4;
+        uint family = count == 0 || Addresses![0].GetAddressBytes().Length == IPv4Size
+            ? CfgLayout.Addresses.IPv4
+            : CfgLayout.Addresses.IPv6;
         for (int i = 0; i < count; i++)
         {
-            byte[] bytes = Addresses![i].GetAddressBytes();
-            family = bytes.Length == IPv4Size ? CfgLayout.Addresses.IPv4 : CfgLayout.Addresses.IPv6;
-            writer.Bytes(SizeOf(i), bytes);
+            writer.Bytes(SizeOf(i), Addresses![i].GetAddressBytes());
         }
 
         writer.UInt32(CfgLayout.Addresses.Family, family);

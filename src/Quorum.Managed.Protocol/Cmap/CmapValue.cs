@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace Quorum.Managed.Protocol;
 
@@ -24,6 +25,41 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     // The value's bytes. Text is kept without its NUL. Null for a number.
     private readonly byte[]? _bytes;
 
+    /// <summary>
+    /// Creates a value from its <see cref="Type"/> and its <see cref="Text"/>, as a JSON serializer does.
+    /// </summary>
+    /// <param name="type">The type of the value.</param>
+    /// <param name="text">A number in decimal, a string unchanged, or binary data in hexadecimal.</param>
+    /// <exception cref="ArgumentNullException"><paramref name="text"/> is null.</exception>
+    /// <exception cref="ArgumentException"><paramref name="text"/> is not a value of that type.</exception>
+    [JsonConstructor]
+    public CmapValue(CmapValueType type, string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        try
+        {
+            this = type switch
+            {
+                CmapValueType.I8 => Parse<sbyte>(type, text),
+                CmapValueType.U8 => Parse<byte>(type, text),
+                CmapValueType.I16 => Parse<short>(type, text),
+                CmapValueType.U16 => Parse<ushort>(type, text),
+                CmapValueType.I32 => Parse<int>(type, text),
+                CmapValueType.U32 => Parse<uint>(type, text),
+                CmapValueType.I64 => Parse<long>(type, text),
+                CmapValueType.U64 => Parse<ulong>(type, text),
+                CmapValueType.F32 => Parse<float>(type, text),
+                CmapValueType.F64 => Parse<double>(type, text),
+                CmapValueType.Text => Of(text),
+                _ => FromBytes(type, Convert.FromHexString(text)),
+            };
+        }
+        catch (Exception e) when (e is FormatException or OverflowException)
+        {
+            throw new ArgumentException($"The text is not a value of the type {type}.", nameof(text), e);
+        }
+    }
+
     private CmapValue(CmapValueType type, long number, byte[]? bytes)
     {
         Type = type;
@@ -36,6 +72,12 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     /// and the value is treated as binary data.
     /// </summary>
     public CmapValueType Type { get; }
+
+    /// <summary>
+    /// The value as text: a number in decimal, a string unchanged, or binary data in hexadecimal. In a string, bytes
+    /// that are not valid UTF-8 are replaced with U+FFFD.
+    /// </summary>
+    public string Text => ToString();
 
     private ReadOnlySpan<byte> Stored => _bytes;
 
@@ -208,6 +250,13 @@ public readonly struct CmapValue : IEquatable<CmapValue>
         long number = _number;
         ReadOnlySpan<byte> bytes = _bytes ?? MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in number))[..SizeOf(Type)];
         bytes.CopyTo(destination);
+    }
+
+    private static CmapValue Parse<T>(CmapValueType type, string text)
+        where T : struct, IParsable<T>
+    {
+        T number = T.Parse(text, CultureInfo.InvariantCulture);
+        return FromBytes(type, MemoryMarshal.AsBytes(new ReadOnlySpan<T>(in number)));
     }
 
     private T Number<T>()
