@@ -21,9 +21,10 @@ internal sealed record NodeLinks(
         Dictionary<NodeId, IReadOnlyList<IPAddress>> listed = [];
         Dictionary<NodeId, CfgNodeStatus> states = [];
         QuorumException? problem = null;
+        CallMode mode = CallMode.Awaiting(cancellationToken);
         foreach (NodeId node in nodes)
         {
-            if (await connection.GetNodeAddressesAsync(node, cancellationToken).ConfigureAwait(false) is { } found)
+            if (await LinkAddresses.ReadListAsync(connection, node, mode).ConfigureAwait(false) is { } found)
             {
                 listed[node] = found;
             }
@@ -43,17 +44,19 @@ internal sealed record NodeLinks(
         }
 
         // The state of this node itself has only its first link, but the links to another node show all of them.
-        IEnumerable<string> ownTexts = problem is not null && listed.Values.Any(static list => list.Count > 1)
-            ? await connection.GetOwnLinkAddressesAsync(cancellationToken).ConfigureAwait(false)
-            : states.Values.MaxBy(static status => status.Links.Count)?.Links.Select(static link => link.Source) ?? [];
-        IPAddress?[] own = [.. ownTexts.Select(Parse)];
+        IReadOnlyList<CfgLink> links = states.Values.MaxBy(static status => status.Links.Count)?.Links ?? [];
+        IPAddress?[] own = problem is not null && listed.Values.Any(static list => list.Count > 1)
+            ? await LinkAddresses.ReadOwnAsync(connection, mode).ConfigureAwait(false)
+            : [.. links.Select(static link => LinkAddresses.Parse(link.Source))];
         Dictionary<NodeId, IReadOnlyList<IPAddress?>> addresses = [];
         foreach ((NodeId node, IReadOnlyList<IPAddress> list) in listed)
         {
-            IPAddress?[] exact = node == local
-                ? own
-                : [.. states.GetValueOrDefault(node)?.Links.Select(static link => Parse(link.Destination)) ?? []];
-            addresses[node] = list.Count > 1 ? Correct(list, exact, own) : [.. list];
+            IReadOnlyList<CfgLink> toNode = states.GetValueOrDefault(node)?.Links ?? [];
+            IPAddress?[] exact =
+                node == local ? own : [.. toNode.Select(static link => LinkAddresses.Parse(link.Destination))];
+
+            // Only knet has several links. Without knet, a link's source is the other node's address.
+            addresses[node] = list.Count > 1 ? LinkAddresses.Correct(list, exact, own) : [.. list];
         }
 
         return new NodeLinks(local, addresses, problem is null ? states : null, problem)
@@ -61,17 +64,4 @@ internal sealed record NodeLinks(
             IsInOurNetwork = LocalNetwork.IsSharedWith(connection),
         };
     }
-
-    // cfg's list has one address family for all links, and so garbles the addresses of the other family
-    // (protocol-docs/cfg.md, "GET_NODE_ADDRS"). The texts of a link are exact. Without them, a listed address counts
-    // only if it has the family of this node's address on that link, because a link has the same family on all nodes.
-    private static IPAddress?[] Correct(IReadOnlyList<IPAddress> listed, IPAddress?[] exact, IPAddress?[] own) =>
-    [
-        .. listed.Select((address, link) => exact.ElementAtOrDefault(link)
-            ?? (own.ElementAtOrDefault(link)?.AddressFamily == address.AddressFamily ? address : null)),
-    ];
-
-    // corosync adds a zone even to IPv6 addresses that need none, and it can be that of another interface.
-    private static IPAddress? Parse(string text) =>
-        IPAddress.TryParse(text.Split('%')[0], out IPAddress? address) ? address : null;
 }

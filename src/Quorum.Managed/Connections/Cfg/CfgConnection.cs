@@ -80,22 +80,21 @@ public sealed class CfgConnection : CorosyncConnection
             default, static answer => answer.NodeId, cancellationToken);
 
     /// <summary>
-    /// Asks corosync for a node's IP addresses, one for each network link, and returns the same result as libcfg
-    /// (corosync_cfg_get_node_addrs(3)). If the links mix IPv4 and IPv6, some of these addresses are wrong.
-    /// <see cref="ClusterNode.Addresses"/> does not have this fault.
+    /// Asks corosync for a node's IP addresses, one for each network link (corosync_cfg_get_node_addrs(3)).
     /// </summary>
     /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
     /// <returns>The addresses, or <see langword="null"/> if corosync does not know the node.</returns>
     /// <remarks>
     /// <para>
-    /// corosync's answer has only one address family for all of a node's links. That is the family of the first link,
-    /// IPv4 or IPv6. For each link of the other family, the address is wrong.
+    /// Unlike libcfg, this method also returns the true addresses if the links mix IPv4 and IPv6. It omits an address
+    /// that corosync cannot report. That can happen before corosync 3.1.1, and in a cluster of one node.
+    /// <see cref="ClusterNode.Addresses"/> then has the entry of corosync.conf.
     /// </para>
     /// <para>Versions of corosync before 3.1.10 omit any address that begins with two zero bytes, such as ::1.</para>
     /// </remarks>
     /// <inheritdoc cref="GetLocalNodeId" path="/exception"/>
     public IReadOnlyList<IPAddress>? GetNodeAddresses(NodeId node = default) =>
-        Request<GetNodeAddressesRequest, GetNodeAddressesResponse>(new(node)).Addresses;
+        CallMode.ResultOf(LinkAddresses.ReadAsync(this, node, _version.IsCorosync2 == false, CallMode.Blocking));
 
     /// <inheritdoc cref="GetNodeAddresses"/>
     /// <param name="node">The id of the node. Defaults to 0, which means this node.</param>
@@ -103,8 +102,7 @@ public sealed class CfgConnection : CorosyncConnection
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public ValueTask<IReadOnlyList<IPAddress>?> GetNodeAddressesAsync(
         NodeId node = default, CancellationToken cancellationToken = default) =>
-        RequestAsync<GetNodeAddressesRequest, GetNodeAddressesResponse, IReadOnlyList<IPAddress>?>(
-            new(node), static answer => answer.Addresses, cancellationToken);
+        LinkAddresses.ReadAsync(this, node, _version.IsCorosync2 == false, CallMode.Awaiting(cancellationToken));
 
     /// <summary>
     /// Asks corosync for the status of a node and its network links (corosync_cfg_node_status_get(3)).
@@ -279,13 +277,6 @@ public sealed class CfgConnection : CorosyncConnection
     public IAsyncEnumerable<ShutdownRequested> ReadNotificationsAsync(CancellationToken cancellationToken = default) =>
         ReadEventsAsync<ShutdownRequested>(
             (id, message) => _questions.Read(id, message) is { } question ? new(question.Flags) : null,
-            cancellationToken);
-
-    // This node's address on each link, as text. Unlike GetNodeStatus, this works with every version of corosync.
-    internal ValueTask<IEnumerable<string>> GetOwnLinkAddressesAsync(CancellationToken cancellationToken) =>
-        RequestAsync<RingStatusRequest, RingStatusResponse, IEnumerable<string>>(
-            default,
-            static answer => answer.Links?.Select(static link => link.Name.Split(' ')[^1]) ?? [],
             cancellationToken);
 
     private static ValueTask<CfgConnection> ConnectAsync(CfgConnectionOptions? options, CallMode mode)
