@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -11,11 +10,9 @@ internal sealed record ClusterConfiguration(
     IReadOnlyDictionary<NodeId, ConfiguredNode> Nodes,
     ConfiguredVotes? Votes) : IPartialResult
 {
+    // For trackers only. NodeListKeys says why these keys must not be listed.
     public const string NodeListPrefix = "nodelist.";
     public const string OwnPosition = "nodelist.local_node_pos";
-
-    // Each node has about a dozen keys. The limit keeps a service that never ends its list from being read forever.
-    public const int MostKeys = 65_536;
 
     public ConfigurationState State { get; init; }
 
@@ -46,7 +43,7 @@ internal sealed record ClusterConfiguration(
         CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken) =>
         detail == ConfigurationDetail.All
             ? ReadWithSettingsAsync(connection, cancellationToken)
-            : ReadNodesAsync(connection, onlyVotes: detail == ConfigurationDetail.Votes, cancellationToken);
+            : ReadNodesAsync(connection, detail, cancellationToken);
 
     // Whether the nodes, their names and their votes are the same.
     public bool HasSameNodes(ClusterConfiguration other) =>
@@ -86,28 +83,14 @@ internal sealed record ClusterConfiguration(
     };
 
     private static async ValueTask<ClusterConfiguration> ReadNodesAsync(
-        CmapConnection connection, bool onlyVotes, CancellationToken cancellationToken)
+        CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken)
     {
-        SortedDictionary<int, ConfiguredNode> byPosition = [];
-        CmapValue? local = null;
-        bool hasPosition = false;
-        int listed = 0;
-        await foreach ((string key, CmapValue value) in
-            connection.ListOnlyAsync(NodeListPrefix, CountAndFilter, cancellationToken).ConfigureAwait(false))
-        {
-            if (string.Equals(key, OwnPosition, StringComparison.Ordinal))
-            {
-                local = value;
-            }
-            else if (Position(key, out string field) is { } position)
-            {
-                ConfiguredNode node = byPosition.GetValueOrDefault(position) ?? new ConfiguredNode();
-                byPosition[position] = node.With(field, value);
-            }
-        }
-
+        bool onlyVotes = detail == ConfigurationDetail.Votes;
+        CmapValue? local = await connection.GetShortAsync(OwnPosition, cancellationToken).ConfigureAwait(false);
+        SortedDictionary<int, ConfiguredNode> byPosition =
+            await NodeListKeys.ReadAsync(connection, detail, cancellationToken).ConfigureAwait(false);
         Dictionary<NodeId, ConfiguredNode> nodes = [];
-        foreach (ConfiguredNode node in byPosition.Values.Where(static node => node.Id is not null))
+        foreach (ConfiguredNode node in byPosition.Values)
         {
             nodes[node.Id!.Value] = node;
         }
@@ -117,30 +100,22 @@ internal sealed record ClusterConfiguration(
         return new ClusterConfiguration(
             onlyVotes ? null : await keys.TextAsync("totem.cluster_name").ConfigureAwait(false),
             onlyVotes ? null : await keys.TextAsync("totem.transport").ConfigureAwait(false),
-            local is { } found && found.TryGetUInt64(out ulong own) && own <= int.MaxValue
+            !onlyVotes && local is { } found && found.TryGetUInt64(out ulong own) && own <= int.MaxValue
                 ? byPosition.GetValueOrDefault((int)own)?.Id
                 : null,
             nodes,
             votes)
         {
-            HasOwnPosition = hasPosition,
+            HasOwnPosition = local is not null,
             MayHaveDevice = votes is { HasDevice: true },
         };
-
-        bool CountAndFilter(string key)
-        {
-            hasPosition |= key is OwnPosition;
-            return ++listed > MostKeys
-                ? throw QuorumErrors.TooManyKeys(NodeListPrefix, MostKeys)
-                : !onlyVotes || key.AsSpan(key.LastIndexOf('.') + 1) is "nodeid" or "quorum_votes";
-        }
     }
 
     private static async ValueTask<ClusterConfiguration> ReadWithSettingsAsync(
         CmapConnection connection, CancellationToken cancellationToken)
     {
         ClusterConfiguration configuration =
-            await ReadNodesAsync(connection, onlyVotes: false, cancellationToken).ConfigureAwait(false);
+            await ReadNodesAsync(connection, ConfigurationDetail.All, cancellationToken).ConfigureAwait(false);
         ConfigurationKeys keys = new(connection, cancellationToken);
         return configuration with
         {
@@ -161,17 +136,6 @@ internal sealed record ClusterConfiguration(
                 },
         };
     }
-
-    // The N and the field of nodelist.node.N.FIELD. N is a position in the list, not a node id.
-    private static int? Position(string key, out string field)
-    {
-        string[] parts = key.Split('.', 4);
-        field = parts[^1];
-        return parts is ["nodelist", "node", var number, _]
-            && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int position)
-                ? position
-                : null;
-    }
 }
 
 internal enum ConfigurationState
@@ -186,25 +150,9 @@ internal enum ConfigurationState
     Lost = 2,
 }
 
-// A node of corosync.conf's node list.
+// A node of corosync.conf's node list. The addresses are in the order of their links.
 internal sealed record ConfiguredNode(
-    NodeId? Id = null, string? Name = null, IReadOnlyList<string>? Addresses = null, ulong Votes = 1)
-{
-    // The fields come in the order of their names, and so the addresses in the order of their links.
-    public ConfiguredNode With(string field, CmapValue value) => field switch
-    {
-        "nodeid" when value.TryGetUInt64(out ulong id) && id <= uint.MaxValue =>
-            this with { Id = new NodeId((uint)id) },
-        "quorum_votes" => this with { Votes = ConfigurationKeys.NumberOf(value) ?? 1 },
-        "name" when value.TryGetText(out string? name) => this with { Name = name },
-        _ when IsAddress(field) && value.TryGetText(out string? address) =>
-            this with { Addresses = [.. Addresses ?? [], address] },
-        _ => this,
-    };
-
-    private static bool IsAddress(string field) =>
-        field.StartsWith("ring", StringComparison.Ordinal) && field.EndsWith("_addr", StringComparison.Ordinal);
-}
+    NodeId? Id = null, string? Name = null, IReadOnlyList<string>? Addresses = null, ulong Votes = 1);
 
 internal enum EncryptionSetting
 {

@@ -32,6 +32,9 @@ internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerK
 // because it may have no vote, or an operator may have lowered them.
 internal sealed record RunningNodes(IReadOnlySet<NodeId> Ids, bool AreOfKnet)
 {
+    // The limit keeps a service that never ends its list from being read forever.
+    private const int MostKeys = 65_536;
+
     // knet knows exactly the configured nodes. Where it cannot be asked, each node counts that has ever been a member,
     // even if an accepted reload has removed it since.
     public static async ValueTask<RunningNodes> ReadAsync(CmapConnection cmap, CancellationToken cancellationToken)
@@ -52,7 +55,7 @@ internal sealed record RunningNodes(IReadOnlySet<NodeId> Ids, bool AreOfKnet)
 
         return new RunningNodes(nodes, areOfKnet);
 
-        // The keys are PREFIX, the node's id, a dot and more.
+        // The keys are PREFIX, the node's id, a dot and more. A refused reload deletes none of them.
         async Task AddAsync(string prefix)
         {
             int keys = 0;
@@ -66,8 +69,8 @@ internal sealed record RunningNodes(IReadOnlySet<NodeId> Ids, bool AreOfKnet)
                 }
             }
 
-            bool Count(string key) => ++keys > ClusterConfiguration.MostKeys
-                ? throw QuorumErrors.TooManyKeys(prefix, ClusterConfiguration.MostKeys)
+            bool Count(string key) => ++keys > MostKeys
+                ? throw QuorumErrors.TooManyKeys(prefix, MostKeys)
                 : true;
         }
     }

@@ -24,6 +24,13 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
         if (id == ReceivedCmapGet.Id)
         {
             ReceivedCmapGet get = ReceivedCmapGet.Read(request);
+            if (get.Key is "nodelist.node.0.nodeid" && !Daemon.HasRefused)
+            {
+                Client.NoteNodeList(Daemon.AcceptedFile, isForNames: _trackers.Count > 0);
+            }
+
+            // This key comes after the node list.
+            HasWorked |= get.Key is "quorum.device.model" && !Has(Symptom.Fails);
             return Has(Symptom.Fails) ? new CmapGetResponse(CorosyncError.NoMemory).WriteTo(answer, 0)
                 : Find(get.Key) is { } value
                     ? new CmapGetResponse(CorosyncError.Ok, value).WriteTo(answer, (int)get.Room)
@@ -46,10 +53,11 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
         if (id == CmapIterInitRequest.Id)
         {
             _listed = (CmapIterInitRequest.Read(request).Prefix, "");
-            if (_listed.Prefix is "nodelist." && !Daemon.HasRefused)
-            {
-                Client.NoteNodeList(Daemon.AcceptedFile, isForNames: _trackers.Count > 0);
-            }
+
+            // A real corosync dies if two reloads delete the key at which a listing stands.
+            Checker.Require(
+                _listed.Prefix.Split('.')[0] is not ("" or "nodelist" or "quorum"),
+                $"{Client.Process} lists keys that a reload can delete");
         }
 
         if (id == ReceivedCmapTrackAdd.Id)
@@ -61,7 +69,6 @@ internal sealed class CmapSession(Client client, Daemon daemon) : Session(client
             }
         }
 
-        HasWorked |= id == CmapIterFinalizeRequest.Id;
         return id == CmapIterFinalizeRequest.Id
             ? new StatusResponse(id, CorosyncError.Ok).WriteTo(answer)
             : new CmapHandleResponse(id, CorosyncError.Ok, (ulong)_trackers.Count + 1).WriteTo(answer);

@@ -62,11 +62,11 @@ public sealed class AcceptedReloadTests
         _ = await ReadAsync(reader);
         _cmap.Show(recording);
         _ = await ReadAsync(reader);
-        int before = _cmap.Listings;
+        int before = _cmap.Readings;
 
         _ = await ReadAsync(reader);
 
-        Assert.That(_cmap.Listings - before, Is.EqualTo(1));
+        Assert.That(_cmap.Readings - before, Is.EqualTo(1));
     }
 
     [Test]
@@ -75,11 +75,38 @@ public sealed class AcceptedReloadTests
         ConfigurationReader reader = new(ConfigurationDetail.All);
         _cmap.Show("three");
         _ = await ReadAsync(reader);
-        Assert.That(_cmap.Listings, Is.EqualTo(2));
+        Assert.That(_cmap.Readings, Is.EqualTo(2));
 
         _cmap.Show("four");
         _ = await ReadAsync(reader);
-        Assert.That(_cmap.Listings, Is.EqualTo(4));
+        Assert.That(_cmap.Readings, Is.EqualTo(4));
+    }
+
+    // A reload deletes this node's position, and the keys of each node or link that the new file lacks.
+    [Test]
+    public async Task No_listing_stands_at_a_key_that_a_reload_can_delete(
+        [Values("three", "device", "three-refused", "three-refused-without-node3")] string recording,
+        [Values("Votes", "Names", "All")] string detail)
+    {
+        _cmap.Show(recording);
+
+        _ = await ReadAsync(new(Enum.Parse<ConfigurationDetail>(detail)));
+
+        Assert.That(_cmap.Held, Has.None.Match(@"^(nodelist|quorum|totem)\."));
+    }
+
+    [TestCase("Votes", 20)]
+    [TestCase("Names", 25)]
+    public async Task Reading_of_three_nodes_takes_few_requests(string detail, int most)
+    {
+        ConfigurationReader reader = new(Enum.Parse<ConfigurationDetail>(detail));
+        _cmap.Show("three");
+        _ = await ReadAsync(reader);
+        int before = _cmap.Requests;
+
+        _ = await ReadAsync(reader);
+
+        Assert.That(_cmap.Requests - before, Is.AtMost(most));
     }
 
     // As node 1 shows such a file. The token timeout grows with the number of nodes.

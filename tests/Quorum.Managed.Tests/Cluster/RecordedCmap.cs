@@ -30,7 +30,13 @@ internal sealed class RecordedCmap : IDisposable
 
     public bool IsReloadDue => _reload is not null;
 
-    public int Listings { get; private set; }
+    // How often the node list was read.
+    public int Readings { get; private set; }
+
+    public int Requests { get; private set; }
+
+    // The keys at which a listing has stood. corosync dies if such a key is deleted twice meanwhile.
+    public HashSet<string> Held { get; } = new(StringComparer.Ordinal);
 
     public void Show(string recording)
     {
@@ -94,9 +100,11 @@ internal sealed class RecordedCmap : IDisposable
     private int Answer(byte[] request, byte[] answer)
     {
         int id = request.Get<int>(0);
+        Requests++;
         if (id == ReceivedCmapGet.Id)
         {
             ReceivedCmapGet get = ReceivedCmapGet.Read(request);
+            Readings += get.Key is "nodelist.node.0.nodeid" ? 1 : 0;
             return IsInMap(get.Key) && _keys.TryGetValue(get.Key, out CmapValue value)
                 ? new CmapGetResponse(CorosyncError.Ok, value).WriteTo(answer, (int)get.Room)
                 : new CmapGetResponse(CorosyncError.NotExist).WriteTo(answer, room: 0);
@@ -105,7 +113,6 @@ internal sealed class RecordedCmap : IDisposable
         if (id == CmapIterInitRequest.Id)
         {
             _list = (CmapIterInitRequest.Read(request).Prefix, "");
-            Listings += _list.Prefix is ClusterConfiguration.NodeListPrefix ? 1 : 0;
             return new CmapHandleResponse(id, CorosyncError.Ok, 1).WriteTo(answer);
         }
 
@@ -133,6 +140,7 @@ internal sealed class RecordedCmap : IDisposable
         }
 
         _list.Last = next;
+        _ = Held.Add(next);
         return new(CorosyncError.Ok, new CmapKey(next, _keys[next].Type, (ulong)_keys[next].ToBytes().Length));
     }
 

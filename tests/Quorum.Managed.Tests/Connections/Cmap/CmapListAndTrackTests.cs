@@ -31,6 +31,16 @@ public sealed class CmapListAndTrackTests() : ServiceFixture("cmap")
     }
 
     [Test]
+    public async Task Key_that_the_daemon_repeats_is_listed_once()
+    {
+        await UseAsync(
+            [[Iterator], [Key("a", U32, 4)], [Key("b", U32, 4)], [Key("a", U32, 4)], [End], [RawCmap.IteratorEnded]],
+            async connection => Assert.That(
+                (await ListAsync(connection.ListKeysAsync())).Select(static key => key.Name),
+                Is.EqualTo((string[])["a", "b"])));
+    }
+
+    [Test]
     public async Task Whole_list_is_read_for_a_caller_that_wants_one_key([Values] bool async)
     {
         List<byte[]> requests = await UseAsync(

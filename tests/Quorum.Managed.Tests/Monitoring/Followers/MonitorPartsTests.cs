@@ -235,7 +235,7 @@ public sealed class MonitorPartsTests : MonitorFixture
         }
 
         int question = peer.ReadRequest()[0];
-        Assert.That(question, Is.EqualTo(isVotes ? 0 : 4));
+        Assert.That(question, Is.EqualTo(isVotes ? 0 : 2));
         if (failure == Failure.RefusedAnswer)
         {
             peer.Respond(RawPeer.Response(0, 24, 6));

@@ -1,0 +1,78 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// Reads corosync.conf's node list from cmap, and asks for each key by its name. Never list these keys: each reload
+// deletes some of them, and corosync dies if two reloads delete the key at which a listing stands
+// (protocol-docs/cmap.md, "Listing keys").
+internal static class NodeListKeys
+{
+    // An entry can lack its id, so one missing id does not end the list. With eight, a reading of the votes of three
+    // nodes takes no more requests than a listing would.
+    private const int MissingIdsAtEnd = 8;
+
+    // The limit keeps a service that never ends its list from being read forever.
+    private const int MostPositions = 4096;
+
+    // knet's limit.
+    private const int MostLinks = 8;
+
+    // The entries that have an id, by their position in the list. A position is not a node id.
+    public static async ValueTask<SortedDictionary<int, ConfiguredNode>> ReadAsync(
+        CmapConnection cmap, ConfigurationDetail detail, CancellationToken cancellationToken)
+    {
+        SortedDictionary<int, ConfiguredNode> nodes = [];
+        int links = MostLinks;
+        for (int position = 0, end = MissingIdsAtEnd; position < end; position++)
+        {
+            if (await NumberAsync(position, "nodeid").ConfigureAwait(false) is not { } value)
+            {
+                continue;
+            }
+
+            end = position < MostPositions
+                ? position + 1 + MissingIdsAtEnd
+                : throw QuorumErrors.TooManyKeys(ClusterConfiguration.NodeListPrefix, MostPositions);
+            if (value.TryGetUInt64(out ulong id) && id <= uint.MaxValue)
+            {
+                CmapValue votes = await NumberAsync(position, "quorum_votes").ConfigureAwait(false) ?? default;
+                nodes[position] = new ConfiguredNode(
+                    new NodeId((uint)id),
+                    detail == ConfigurationDetail.Votes ? null : await TextAsync(position, "name").ConfigureAwait(false),
+                    detail == ConfigurationDetail.All ? await AddressesAsync(position).ConfigureAwait(false) : null,
+                    ConfigurationKeys.NumberOf(votes) ?? 1);
+            }
+        }
+
+        return nodes;
+
+        // corosync refuses a link that only some nodes have. So the first node shows the highest link of all nodes.
+        async ValueTask<List<string>> AddressesAsync(int position)
+        {
+            List<string> addresses = [];
+            int highest = 0;
+            for (int link = 0; link < links; link++)
+            {
+                if (await TextAsync(position, $"ring{link}_addr").ConfigureAwait(false) is { } address)
+                {
+                    addresses.Add(address);
+                    highest = link;
+                }
+            }
+
+            links = nodes.Count == 0 ? highest + 1 : links;
+            return addresses;
+        }
+
+        ValueTask<CmapValue?> NumberAsync(int position, string field) =>
+            cmap.GetShortAsync(KeyOf(position, field), cancellationToken);
+
+        async ValueTask<string?> TextAsync(int position, string field) =>
+            await cmap.GetAsync(KeyOf(position, field), cancellationToken).ConfigureAwait(false) is { } found
+            && found.TryGetText(out string? text)
+                ? text
+                : null;
+    }
+
+    private static string KeyOf(int position, string field) => $"nodelist.node.{position}.{field}";
+}
