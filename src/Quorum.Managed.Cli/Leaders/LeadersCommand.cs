@@ -74,8 +74,7 @@ internal static class LeadersCommand
         await using PacemakerQuestion question = new(options, cancellationToken);
         LeaderList list =
             await LeaderList.FindAsync(AnswerLimit.PartOf(options), TimeProvider.System, cancellationToken);
-        Task<PacemakerLeaders.Answer> asking =
-            AskPacemakerAsync(question, list.HasPacemaker, options, cancellationToken);
+        Task<PacemakerLeaders.Answer> asking = AskPacemakerAsync(question, list, options, cancellationToken);
         Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
             list.AskAsync(list.Elections.Where(IsWanted), cancellationToken);
         await Task.WhenAll(listing, asking);
@@ -112,10 +111,11 @@ internal static class LeadersCommand
         }
 
         // Quorum is read last, because a node that was just cut off still says "quorate" when the question begins.
+        using MembershipReader quorum = new(AnswerLimit.PartOf(options), TimeProvider.System);
         if ((unled.Length > 0 || shown.Length == 0)
-            && await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken) is { Quorate: not true } now)
+            && (await quorum.ReadAsync(cancellationToken)).Value is var now and not { Quorate: true })
         {
-            string state = now.Quorate is null ? "may not be" : "is not";
+            string state = now is null ? "may not be" : "is not";
             return new(unled, $"{WhoLeads(unled)}, because this node {state} quorate. Ask on a node that is.");
         }
 
@@ -127,15 +127,16 @@ internal static class LeadersCommand
         static string WhoLeads(string[] elections) => $"who leads {string.Join(", ", elections)}".TrimEnd();
     }
 
-    // runs: corosync has listed Pacemaker's group. WhyNot: null with an answer, and if the cluster has no Pacemaker.
+    // WhyNot: null with an answer, and if the cluster has no Pacemaker.
     private static async Task<PacemakerLeaders.Answer> AskPacemakerAsync(
-        PacemakerQuestion question, bool runs, QuorumConnectionOptions options, CancellationToken cancellationToken)
+        PacemakerQuestion question, LeaderList list, QuorumConnectionOptions options, CancellationToken cancellationToken)
     {
-        ClusterView view = await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken);
+        await using ClusterViewReader reader = new(AnswerLimit.PartOf(options)) { Configuration = list.Configuration };
+        ClusterView view = await reader.ReadAsync(cancellationToken);
         PacemakerAnswer answer = await question.EndAsync(view);
         return answer.View is { } pacemaker
             ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
-            : new([], [], answer.IsInUse || runs ? (answer with { IsInUse = true }).Note : null);
+            : new([], [], answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null);
     }
 
     private static string Known(IEnumerable<string> names) =>

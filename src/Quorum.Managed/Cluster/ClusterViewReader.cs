@@ -67,6 +67,9 @@ public sealed class ClusterViewReader : IAsyncDisposable
             CfgConnection.ConnectAsync(ServiceOptions.Of<CfgConnectionOptions>(options), token));
     }
 
+    // If the caller has just read the configuration, the views take it, and cmap is not asked.
+    internal ClusterConfiguration? Configuration { get; init; }
+
     /// <summary>Reads a new view of the cluster from corosync, and connects first if necessary.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>
@@ -108,7 +111,10 @@ public sealed class ClusterViewReader : IAsyncDisposable
         DateTimeOffset taken = _clock.GetUtcNow();
         (ServiceResult<QuorumMembership> quorum, ServiceResult<ClusterConfiguration> configuration) = await BothAsync(
             _quorum.ReadAsync(cancellationToken).AsTask(),
-            _configuration.ReadAsync(_accepted.ReadAsync, cancellationToken).AsTask())
+            Configuration is { } known
+                ? Task.FromResult<ServiceResult<ClusterConfiguration>>(
+                    new(new ClusterPart(ClusterPartKind.Configuration, taken, known.Problem), known))
+                : _configuration.ReadAsync(_accepted.ReadAsync, cancellationToken).AsTask())
             .ConfigureAwait(false);
         NodeId[] nodes =
             [.. new SortedSet<NodeId>([.. configuration.Value?.Nodes.Keys ?? [], .. quorum.Value?.Members ?? []])];

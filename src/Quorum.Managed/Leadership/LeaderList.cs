@@ -6,7 +6,7 @@ namespace Quorum.Managed;
 // so that null always means that no leader has answered.
 internal sealed class LeaderList(
     CpgConnectionOptions options,
-    IReadOnlyDictionary<NodeId, ConfiguredNode> nodes,
+    ClusterConfiguration configuration,
     Dictionary<string, LeaderKey?> keys,
     string[] groups,
     TimeSpan valueTimeout,
@@ -21,6 +21,9 @@ internal sealed class LeaderList(
 
     public IEnumerable<string> Elections =>
         keys.Keys.Concat(groups).Select(ElectionGroups.ElectionOf).OfType<string>().Distinct(StringComparer.Ordinal);
+
+    // The node list, with its names.
+    public ClusterConfiguration Configuration => configuration;
 
     public bool HasPacemaker => groups.Contains(PacemakerPresence.Controllers, StringComparer.Ordinal);
 
@@ -69,7 +72,7 @@ internal sealed class LeaderList(
             }
 
             string[] names = [.. groups.Select(static group => group.Name)];
-            return new(options, configuration.Nodes, keys, names, valueTimeout, time);
+            return new(options, configuration, keys, names, valueTimeout, time);
         }
     }
 
@@ -108,7 +111,7 @@ internal sealed class LeaderList(
         await using (board.ConfigureAwait(false))
         {
             await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
-            using LeaderQuestion question = new(name, board, nodes, time, cancellationToken);
+            using LeaderQuestion question = new(name, board, configuration.Nodes, time, cancellationToken);
             if (keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name)) is { } key)
             {
                 bool hasProcesses = groups.Contains(ElectionGroups.Board(name), StringComparer.Ordinal);
