@@ -129,7 +129,10 @@ internal static class LeadersCommand
 
     // WhyNot: null with an answer, and if the cluster has no Pacemaker.
     private static async Task<PacemakerLeaders.Answer> AskPacemakerAsync(
-        PacemakerQuestion question, LeaderList list, QuorumConnectionOptions options, CancellationToken cancellationToken)
+        PacemakerQuestion question,
+        LeaderList list,
+        QuorumConnectionOptions options,
+        CancellationToken cancellationToken)
     {
         await using ClusterViewReader reader = new(AnswerLimit.PartOf(options)) { Configuration = list.Configuration };
         ClusterView view = await reader.ReadAsync(cancellationToken);

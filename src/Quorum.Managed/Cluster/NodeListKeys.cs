@@ -22,6 +22,7 @@ internal static class NodeListKeys
         CmapConnection cmap, ConfigurationDetail detail, CancellationToken cancellationToken)
     {
         SortedDictionary<int, ConfiguredNode> nodes = [];
+        bool readsNames = detail != ConfigurationDetail.Votes;
         int links = MostLinks;
         for (int position = 0, end = MissingIdsAtEnd; position < end; position++)
         {
@@ -38,7 +39,7 @@ internal static class NodeListKeys
                 CmapValue votes = await NumberAsync(position, "quorum_votes").ConfigureAwait(false) ?? default;
                 nodes[position] = new ConfiguredNode(
                     new NodeId((uint)id),
-                    detail == ConfigurationDetail.Votes ? null : await TextAsync(position, "name").ConfigureAwait(false),
+                    readsNames ? await TextAsync(position, "name").ConfigureAwait(false) : null,
                     detail == ConfigurationDetail.All ? await AddressesAsync(position).ConfigureAwait(false) : null,
                     ConfigurationKeys.NumberOf(votes) ?? 1);
             }

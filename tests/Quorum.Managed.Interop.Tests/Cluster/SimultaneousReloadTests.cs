@@ -36,6 +36,8 @@ public sealed class SimultaneousReloadTests : CorosyncFixture
         }
     }
 
+    private static PatientOptions At(CorosyncNode node) => PatientOptions.At(QuorumEndpoint.Path(node.SocketPath));
+
     private static LeaderElection Observe(CorosyncNode node)
     {
         LeaderElection election = new("simultaneous-reloads", new() { Connection = At(node) });
