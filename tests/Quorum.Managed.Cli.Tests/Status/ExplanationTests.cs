@@ -50,8 +50,8 @@ public sealed class ExplanationTests
         Assert.That(run.Out, Does.EndWith(
             "\nQuorate with 3 of 3 votes; one node may leave.\ncorosync.conf has 'expected_votes: 1', and the nodes "
             + "have 3 votes. After a cut, a side that restarts or reloads corosync can be quorate beside the others. "
-            + "Delete the line on all nodes, and run 'corosync-cfgtool -R' while all are members. "
-            + "See 'corosync-cmapctl quorum. nodelist.'.\n"));
+            + "Delete the line on all nodes, and run 'corosync-cfgtool -R' on one node while all are members. "
+            + "See 'corosync-cmapctl quorum. nodelist.node.'.\n"));
         JsonElement problem = (await StatusAsync(simulator)).GetProperty("problems").EnumerateArray().Single();
         Assert.That(problem.GetProperty("kind").GetString(), Is.EqualTo("unsafeSetting"));
     }

@@ -145,7 +145,7 @@ internal sealed partial class Checker
         {
             Service.Quorum => 1.3 * (pairs + Math.Max(asked, 1 + (Window / options.EffectiveProbeInterval))),
             Service.VoteQuorum => 2,
-            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (12 + (4 * nodes))),
+            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (16 + (3 * nodes))),
             _ => (2 * pairs) + (client.IsElection ? 30 : 2),
         };
     }

@@ -8,14 +8,14 @@ namespace Quorum.Managed;
 internal sealed record UnsafeSetting(string Name, string Text, long? LeastVotes)
 {
     // A reload reaches only members, and during a cut it can give or take quorum.
-    private const string Reload = "run 'corosync-cfgtool -R' while all are members.";
+    private const string Reload = "run 'corosync-cfgtool -R' on one node while all are members.";
 
     // For the options that a reload does not change. The others can lose quorum while the tie breaker's node restarts.
     private const string Restart = "restart corosync on one node after another, each time while all are members. "
         + "If 'quorum check --without NODE' fails, plan an outage for that restart.";
 
     // A command that shows the setting.
-    public string Command { get; private init; } = "corosync-cmapctl quorum. nodelist.";
+    public string Command { get; private init; } = "corosync-cmapctl quorum. nodelist.node.";
 
     // Only this node's corosync.conf is known. Of another member's file, only its own votes and its version show.
     public static IReadOnlyList<UnsafeSetting> Of(ClusterView view)

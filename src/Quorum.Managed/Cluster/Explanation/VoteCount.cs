@@ -63,8 +63,8 @@ internal sealed record VoteCount(
             { RenumberedMembers.Count: > 0 } =>
                 "Not known which nodes are absent: members have ids that are not in the node list, so a node that is "
                 + "shown as absent may be running. A new id counts only after corosync is restarted. Either write the "
-                + "members' present ids into corosync.conf on all nodes and run 'corosync-cfgtool -R', or plan an "
-                + "outage: stop the services, Pacemaker and then corosync on all nodes before you start any again.",
+                + "members' present ids into corosync.conf on all nodes and run 'corosync-cfgtool -R' on one, or plan "
+                + "an outage: stop the services, Pacemaker and then corosync on all nodes before you start any again.",
             _ => null,
         };
         if (doubt is not null)

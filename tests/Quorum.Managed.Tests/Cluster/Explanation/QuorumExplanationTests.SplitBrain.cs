@@ -71,7 +71,7 @@ public sealed partial class QuorumExplanationTests
         IsWarned(WithExpected(View(votes), expected));
 
     [TestCase("1 1 1", TwoNode, "'two_node: 1' and 3 nodes: the line is left over. After a cut")]
-    [TestCase("1 | 1 1 1", TwoNode, "Delete the line on all nodes, and run 'corosync-cfgtool -R' while all")]
+    [TestCase("1 | 1 1 1", TwoNode, "Delete the line on all nodes, and run 'corosync-cfgtool -R' on one node")]
     [TestCase("1 1 1", Breaker | WaitForAll, "auto_tie_breaker and an odd number of votes")]
     [TestCase("1 1 1 1", LastMan, "last_man_standing and without wait_for_all")]
     [TestCase("200 200 200", VoteQuorumFlags.None, "cannot count 600 votes")]
