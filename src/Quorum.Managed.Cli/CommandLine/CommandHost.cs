@@ -15,6 +15,9 @@ internal sealed record CommandHost(TextWriter Out, TextWriter Error)
     // A line holds the longest error with its remedy.
     private const int LongestLine = 2000;
 
+    // Few enough for lines of 100 KB, which map can have.
+    private const int LinesPerWrite = 16;
+
     // status prints more than a message, and its output is the answer.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
@@ -79,6 +82,14 @@ internal sealed record CommandHost(TextWriter Out, TextWriter Error)
     // user does. If the output is lost, the exit code is a failure, or a script would take no output for an answer.
     public int Write(Action<TextWriter> write, int exitCode) =>
         ReportLostOutput(TryWrite(write, NoLimit), exitCode, isAnswer: true);
+
+    // The same for an answer whose text may be too large to hold at once.
+    public int WriteLines(IEnumerable<string> lines, int exitCode) => ReportLostOutput(
+        lines.Chunk(LinesPerWrite)
+            .Select(part => TryWrite(writer => Array.ForEach(part, writer.WriteLine), NoLimit))
+            .FirstOrDefault(static lost => lost is not null),
+        exitCode,
+        isAnswer: true);
 
     // For check and status, which health checks run: they end also when nobody reads. isAnswer: whether the output is
     // the answer, and not the exit code alone.

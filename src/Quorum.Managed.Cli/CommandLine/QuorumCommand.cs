@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using System.Globalization;
 using System.Runtime.CompilerServices;
 
 namespace Quorum.Managed.Cli;
@@ -263,6 +264,8 @@ internal static class QuorumCommand
 // What an exception says to a user of the command.
 internal static class FailureText
 {
+    private const string HeapLimit = "System.GC.RegionRange";
+
     private const string RaiseLimits =
         "Raise the limits (ulimit -v, -u and -n, TasksMax=, or the container's limits of memory and processes), and " +
         "start again.";
@@ -270,10 +273,23 @@ internal static class FailureText
     // .NET reports a thread that cannot be started as want of memory, and wraps what fails at the first use of a type.
     public static string Of(Exception error) => error switch
     {
+        OutOfMemoryException when FilledHeapLimit() is { } limit =>
+            $"the data needs more than the {limit >> 20} MiB of memory that this command can use, whatever the " +
+            "limits of the process are. Ask for less at a time, for example with a PREFIX for map.",
         OutOfMemoryException or TypeInitializationException or TaskSchedulerException =>
             "there is not enough memory, or no room for another thread or open file " +
             $"({error.GetBaseException().Message.TrimEnd('.')}). {RaiseLimits}",
         QuorumException => error.Message,
         _ => $"unexpected {error.GetType().Name}: {error.Message}",
     };
+
+    // The limit from the project file, if the last collection found the heap near it. One large array can fail long
+    // before the heap is full. A container's limit of memory can be the lower one.
+    private static long? FilledHeapLimit() =>
+        long.TryParse(AppContext.GetData(HeapLimit) as string, CultureInfo.InvariantCulture, out long limit)
+        && GC.GetGCMemoryInfo() is var heap
+        && heap.TotalCommittedBytes > limit / 4
+        && heap.TotalAvailableMemoryBytes >= limit
+            ? limit
+            : null;
 }

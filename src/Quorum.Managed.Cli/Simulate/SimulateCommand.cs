@@ -118,7 +118,7 @@ internal sealed class SimulateArguments
         "--script",
         "FILE",
         "A file of commands that change the cluster at given times. Write one command per line, for example \"at 2s " +
-        "leave 3\".",
+        $"leave 3\". The file can have at most {MaxScriptMebibytes} MiB.",
         ReadScript);
 
     private readonly Option<double> _speed = Speed(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 
@@ -83,8 +84,8 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
 
             // A terminal cannot be read asynchronously. After a cancellation the thread stays blocked in ReadLine. That
             // does not keep the process alive.
-            string? line = await Task.Run(host.In.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
-            switch (line?.Trim())
+            string? line = await Task.Run(ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
+            switch (line is { Length: > SimulationCommand.MaxLineLength } ? line : line?.Trim())
             {
                 case null:
                     return host.IsInputTerminal;
@@ -105,6 +106,22 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
         }
     }
 
+    // Null at the end of the input. Of a line that is too long, it keeps only enough to show that.
+    private string? ReadLine()
+    {
+        StringBuilder line = new();
+        int next;
+        while ((next = host.In.Read()) is not (-1 or '\n' or '\r'))
+        {
+            if (line.Length <= SimulationCommand.MaxLineLength)
+            {
+                _ = line.Append((char)next);
+            }
+        }
+
+        return next < 0 && line.Length == 0 ? null : line.ToString();
+    }
+
     private static IEnumerable<string> Help() =>
     [
         .. SimulationCommand.Help.Split('\n'),
@@ -116,6 +133,7 @@ internal sealed class SimulateConsole(CommandHost host, IReadOnlyList<QuorumSimu
     {
         try
         {
+            SimulationCommand.CheckLength(text);
             SimulationCommand.Parse(text).Apply(Cluster);
             Write(Views());
         }

@@ -6,8 +6,9 @@ namespace Quorum.Managed;
 internal static class PrintableText
 {
     // Nothing in the result ends a line, moves the cursor or reverses the text around it.
-    public static string Of(string text) =>
-        string.Concat(text.EnumerateRunes().Select(static rune => IsPrintable(rune) ? rune.ToString() : "?"));
+    public static string Of(string text) => !text.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? text
+        : string.Concat(text.EnumerateRunes().Select(static rune => IsPrintable(rune) ? rune.ToString() : "?"));
 
     // The numbers are Unicode's separators of lines and paragraphs, and its marks that change the direction of text.
     public static bool IsPrintable(Rune rune) => !Rune.IsControl(rune)

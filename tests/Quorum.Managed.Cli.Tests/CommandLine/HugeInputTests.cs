@@ -14,7 +14,7 @@ public sealed class HugeInputTests
         ["relative path"] = static () => QuorumEndpoint.Parse("unix:" + Huge),
         ["election"] = static () => _ = new LeaderElection(Huge),
         ["script"] = static () => SimulationScript.Parse(Huge),
-        ["step"] = static () => SimulationScript.Parse("at 1s leave " + Huge),
+        ["step"] = static () => SimulationScript.Parse("at 1s leave " + Huge[100..]),
         ["quorum section"] = static () => SimulatedQuorum.Parse(Huge),
     };
 

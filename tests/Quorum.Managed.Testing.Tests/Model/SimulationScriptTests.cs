@@ -21,7 +21,7 @@ public sealed class SimulationScriptTests
             Assert.That(
                 script.Steps.Select(static step => step.Command.ToString()),
                 Is.EqualTo(new[] { "say hello there", "leave 3", "partition 1 2 | 3", "heal" }));
-            Assert.That(script.Steps[0].Command.Saying, Is.EqualTo("hello there"));
+            Assert.That(script.Steps.First().Command.Saying, Is.EqualTo("hello there"));
             Assert.That(script.Duration, Is.EqualTo(TimeSpan.FromMinutes(1)));
             Assert.That(SimulationScript.Parse(string.Empty).Duration, Is.EqualTo(TimeSpan.Zero));
         });
