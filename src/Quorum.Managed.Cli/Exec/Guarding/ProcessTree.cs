@@ -21,6 +21,9 @@ internal sealed unsafe class ProcessTree
     private readonly byte* _path;
     private int _count;
 
+    // How many processes a reading of /proc takes at most.
+    private int _limit = Most;
+
     // Of the last SignalAll: how many it found, one of them, and one that it was not allowed to signal.
     private int _found;
     private int _example;
@@ -42,7 +45,7 @@ internal sealed unsafe class ProcessTree
         Proc.CopyTo(new Span<byte>(_path, Proc.Length));
         _path[Proc.Length] = 0;
         _directory = Libc.Opendir(_path);
-        Read(_root, until: null);
+        Rehearse(() => Read(_root, until: null));
         CanRead = _count > 0;
 
         // The first call binds the function, which takes memory.
@@ -66,6 +69,21 @@ internal sealed unsafe class ProcessTree
     // Whether this result of kill(2) leaves a process that has not got the signal. Only "no such process" means that
     // the process is gone. Security modules and seccomp filters refuse with various errors.
     public static bool IsRefusal(int result) => result is < 0 and not -NoSuchProcess;
+
+    // Runs code that only tries this class out. Each reading of /proc ends at its first process meanwhile, because the
+    // others would use the same code, and cost most of exec's start on a busy machine.
+    public void Rehearse(Action rehearsal)
+    {
+        _limit = 1;
+        try
+        {
+            rehearsal();
+        }
+        finally
+        {
+            _limit = Most;
+        }
+    }
 
     // Signals each descendant once. With repeat, also those that are forked meanwhile: not for SIGTERM, which would end
     // what a command starts for its clean-up. Without /proc, the group is signalled.
@@ -155,7 +173,7 @@ internal sealed unsafe class ProcessTree
 
         Libc.Rewinddir(_directory);
         byte* name;
-        while ((name = Libc.Readdir(_directory)) != null)
+        while (_count < _limit && (name = Libc.Readdir(_directory)) != null)
         {
             if (until is { } end && Libc.Now >= end)
             {
@@ -163,7 +181,7 @@ internal sealed unsafe class ProcessTree
                 return;
             }
 
-            if (*name is >= (byte)'1' and <= (byte)'9' && _count < Most)
+            if (*name is >= (byte)'1' and <= (byte)'9')
             {
                 ReadProcess(name);
             }
