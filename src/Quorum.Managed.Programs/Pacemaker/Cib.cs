@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Xml.Linq;
 
 namespace Quorum.Managed.Programs;
@@ -10,6 +11,9 @@ internal static class Cib
 {
     // The score that INFINITY stands for. A higher one means the same.
     public const int Infinity = 1_000_000;
+
+    // For each CIB, its elements by name and id, as they were at its first reference. We add none that is referred to.
+    private static readonly ConditionalWeakTable<XElement, ILookup<(XName, string), XElement>> Definitions = [];
 
     // Empty if the element lacks the attribute.
     public static string Text(this XElement element, string attribute) => element.Attribute(attribute)?.Value ?? "";
@@ -42,7 +46,7 @@ internal static class Cib
 
     // With id-ref, an element stands for one that is defined elsewhere. Any other element stands for itself.
     public static XElement Resolve(XElement root, XElement element) => element.Attribute("id-ref") is { } reference
-        ? root.Descendants(element.Name).FirstOrDefault(one => one.Has("id", reference.Value), element)
+        ? Definitions.GetValue(root, ByNameAndId)[(element.Name, reference.Value)].FirstOrDefault(element)
         : element;
 
     // The children with this name, or what they stand for.
@@ -58,4 +62,7 @@ internal static class Cib
 
     public static XElement Pair(string id, string name, string value) =>
         Element("nvpair", id, new XAttribute("name", name), new XAttribute("value", value));
+
+    private static ILookup<(XName, string), XElement> ByNameAndId(XElement root) =>
+        root.Descendants().ToLookup(static one => (one.Name, one.Text("id")));
 }

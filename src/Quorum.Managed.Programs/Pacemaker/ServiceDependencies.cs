@@ -5,12 +5,18 @@ namespace Quorum.Managed.Programs;
 // A resource, group, clone, bundle, template or tag in a constraint. IsPromoted: it is about the promoted role.
 internal readonly record struct ResourceRole(string Id, bool IsPromoted);
 
+// Each of Dependents needs each of Needed. Two large sets would make too many pairs.
+internal sealed record ServiceDependency(ResourceRole[] Dependents, ResourceRole[] Needed)
+{
+    public static ServiceDependency Of(ResourceRole dependent, ResourceRole needed) => new([dependent], [needed]);
+}
+
 // Reads from the constraints what a resource cannot run without.
 //
 // Source: "Resource Constraints" in Pacemaker Explained.
 internal static class ServiceDependencies
 {
-    public static IEnumerable<(ResourceRole Dependent, ResourceRole Needed)> Of(XElement constraint) =>
+    public static IEnumerable<ServiceDependency> Of(XElement constraint) =>
         constraint.Name.LocalName switch
         {
             "rsc_order" => OfOrder(constraint),
@@ -23,7 +29,7 @@ internal static class ServiceDependencies
         ? constraint.Children("resource_set").SelectMany(MembersOf)
         : [new ResourceRole(constraint.Text("rsc"), IsPromoted(constraint.Text("rsc-role")))];
 
-    private static IEnumerable<(ResourceRole, ResourceRole)> OfOrder(XElement order)
+    private static IEnumerable<ServiceDependency> OfOrder(XElement order)
     {
         // Older configurations have a score in place of the kind.
         bool isMandatory = IsMandatory(order) ?? order.Score() is null or > 0;
@@ -39,19 +45,19 @@ internal static class ServiceDependencies
         string first = order.Text("first-action");
         string then = order.Attribute("then-action")?.Value ?? first;
         return isMandatory && IsStart(first) && IsStart(then)
-            ? [(new(order.Text("then"), IsPromoted(then)), new(order.Text("first"), IsPromoted(first)))]
+            ? [new([new(order.Text("then"), IsPromoted(then))], [new(order.Text("first"), IsPromoted(first))])]
             : [];
     }
 
     // In a colocation, each set needs the set after it.
-    private static IEnumerable<(ResourceRole, ResourceRole)> OfColocation(XElement colocation)
+    private static IEnumerable<ServiceDependency> OfColocation(XElement colocation)
     {
         ResourceRole dependent = new(colocation.Text("rsc"), IsPromoted(colocation.Text("rsc-role")));
         ResourceRole needed = new(colocation.Text("with-rsc"), IsPromoted(colocation.Text("with-rsc-role")));
         bool isMandatory = colocation.Score() >= Cib.Infinity;
         if (dependent.Id.Length > 0)
         {
-            return isMandatory ? [(dependent, needed)] : [];
+            return isMandatory ? [ServiceDependency.Of(dependent, needed)] : [];
         }
 
         XElement[] sets = [.. colocation.Children("resource_set").Reverse()];
@@ -61,15 +67,13 @@ internal static class ServiceDependencies
     }
 
     // In a sequential set, each member needs the member before it.
-    private static IEnumerable<(ResourceRole, ResourceRole)> Inside(XElement set) =>
-        set.Flag("sequential") == false ? [] : MembersOf(set).Skip(1).Zip(MembersOf(set));
+    private static IEnumerable<ServiceDependency> Inside(XElement set) =>
+        set.Flag("sequential") == false ? [] : MembersOf(set).Skip(1).Zip(MembersOf(set), ServiceDependency.Of);
 
     // Each set needs the set before it.
-    private static IEnumerable<(ResourceRole, ResourceRole)> Between(XElement[] sets) =>
+    private static IEnumerable<ServiceDependency> Between(XElement[] sets) =>
         from pair in sets.Skip(1).Zip(sets)
-        from dependent in MembersOf(pair.First)
-        from needed in MembersOf(pair.Second)
-        select (dependent, needed);
+        select new ServiceDependency([.. MembersOf(pair.First)], [.. MembersOf(pair.Second)]);
 
     // Null if the order or its set names no kind.
     private static bool? IsMandatory(XElement element) =>

@@ -19,9 +19,17 @@ internal sealed class StopReasons
     private readonly ILookup<string, string> _idsByTemplate;
     private readonly ILookup<string, string> _constraintByRule;
     private readonly Dictionary<string, StopReason> _reasons = new(StringComparer.Ordinal);
+    private readonly ILookup<string, XElement> _ticketStates;
+    private readonly HashSet<string> _availableNodes;
 
-    // For each service, those that are stopped or unpromoted because it is.
-    private readonly ILookup<string, PacemakerService> _waiting;
+    // For each service, the roles that others need and that it lacks. For each of these roles, who needs it.
+    private readonly ILookup<string, ResourceRole> _lackedRoles;
+    private readonly ILookup<ResourceRole, ResourceRole[]> _dependents;
+
+    // The first reason counts, so nothing is followed twice. That keeps the work linear with large sets and tags.
+    private readonly HashSet<ResourceRole> _followedRoles = [];
+    private readonly HashSet<ResourceRole[]> _followedSets = [];
+    private readonly HashSet<ResourceRole> _explainedRoles = [];
 
     private StopReasons(PacemakerView view, XElement cib)
     {
@@ -35,12 +43,14 @@ internal sealed class StopReasons
             .ToLookup(static one => one.Value, static one => one.Parent!.Text("id"), StringComparer.Ordinal);
         _constraintByRule = Cib.Constraints(cib).Elements("rule")
             .ToLookup(static rule => rule.Text("id"), static rule => rule.Parent!.Text("id"), StringComparer.Ordinal);
-        _waiting = (
-            from dependency in Cib.Constraints(cib).SelectMany(ServiceDependencies.Of).Concat(OfGroups(view))
-            from needed in Lacking(dependency.Needed)
-            from dependent in HeldBack(dependency.Dependent)
-            select (needed, dependent))
-            .ToLookup(static one => one.needed.Name, static one => one.dependent, StringComparer.Ordinal);
+        _ticketStates = cib.Descendants("ticket_state").ToLookup(static one => one.Text("id"), StringComparer.Ordinal);
+        _availableNodes = [.. view.AllNodes.Where(static node => node.TakesServices).Select(static node => node.Name)];
+        _dependents = Cib.Constraints(cib).SelectMany(ServiceDependencies.Of).Concat(OfGroups(view))
+            .SelectMany(static one => one.Needed, static (one, needed) => (needed, one.Dependents))
+            .ToLookup(static one => one.needed, static one => one.Dependents);
+        _lackedRoles = _dependents.Select(static one => one.Key)
+            .SelectMany(Lacking, static (role, service) => (role, service))
+            .ToLookup(static one => one.service.Name, static one => one.role, StringComparer.Ordinal);
     }
 
     // Asks cibadmin only if a service is stopped or unpromoted. Without an answer, such a service stays a problem.
@@ -80,11 +90,11 @@ internal sealed class StopReasons
         !service.IsDisabled && (service.IsStopped || service.LacksPromotion);
 
     // A member of a group needs the member before it.
-    private static IEnumerable<(ResourceRole Dependent, ResourceRole Needed)> OfGroups(PacemakerView view) =>
+    private static IEnumerable<ServiceDependency> OfGroups(PacemakerView view) =>
         from pair in view.Services.Skip(1).Zip(view.Services)
         let name = pair.First.Instances[0].GroupId
         where name.Length > 0 && string.Equals(name, pair.Second.Instances[0].GroupId, StringComparison.Ordinal)
-        select (new ResourceRole(pair.First.Name, false), new ResourceRole(pair.Second.Name, false));
+        select ServiceDependency.Of(new(pair.First.Name, false), new(pair.Second.Name, false));
 
     // The first reason that is found for a service counts, so the intended ones come first.
     private Dictionary<string, StopReason> Find()
@@ -94,7 +104,7 @@ internal sealed class StopReasons
             if (TicketState(constraint.Text("ticket")) is { } state)
             {
                 StopReason reason = new($"needs the ticket {constraint.Text("ticket")}, which {state}", true);
-                Explain(ServiceDependencies.OfTicket(constraint).SelectMany(HeldBack), reason);
+                Explain(TakeHeldBack(ServiceDependencies.OfTicket(constraint)), reason);
             }
         }
 
@@ -109,7 +119,7 @@ internal sealed class StopReasons
             one.IsDisabled || (!one.IsStopped && one.Instances.All(static each => each.IsKeptUnpromoted))))
         {
             string state = service.IsDisabled ? "disabled" : "kept unpromoted";
-            Explain(_waiting[service.Name], new($"needs {service.Name}, which is {state}", true));
+            Explain(TakeWaiting(service), new($"needs {service.Name}, which is {state}", true));
         }
 
         ILookup<string, ServiceBan> bans = _view.Bans.ToLookup(static ban => ban.Resource, StringComparer.Ordinal);
@@ -124,7 +134,7 @@ internal sealed class StopReasons
         foreach (PacemakerService needed in _view.Services.Where(IsIdle))
         {
             string state = needed.IsStopped ? "stopped" : "promoted on no node";
-            foreach (PacemakerService service in _waiting[needed.Name])
+            foreach (PacemakerService service in TakeWaiting(needed))
             {
                 _reasons.TryAdd(service.Name, new($"needs {needed.Name}, which is {state}", false));
             }
@@ -141,7 +151,7 @@ internal sealed class StopReasons
         {
             if (_reasons.TryAdd(service.Name, reason))
             {
-                foreach (PacemakerService next in _waiting[service.Name])
+                foreach (PacemakerService next in TakeWaiting(service))
                 {
                     open.Enqueue(next);
                 }
@@ -149,10 +159,21 @@ internal sealed class StopReasons
         }
     }
 
+    // The services that are stopped or unpromoted because this one is. The caller must give each of them a reason,
+    // because a later call can leave them out.
+    private IEnumerable<PacemakerService> TakeWaiting(PacemakerService needed) => _lackedRoles[needed.Name]
+        .Where(_followedRoles.Add)
+        .SelectMany(role => _dependents[role])
+        .Where(_followedSets.Add)
+        .SelectMany(TakeHeldBack);
+
+    private IEnumerable<PacemakerService> TakeHeldBack(IEnumerable<ResourceRole> roles) =>
+        roles.Where(_explainedRoles.Add).SelectMany(HeldBack);
+
     // Null if this site may use the ticket.
     private string? TicketState(string ticket)
     {
-        XElement? state = _cib.Descendants("ticket_state").FirstOrDefault(one => one.Has("id", ticket));
+        XElement? state = _ticketStates[ticket].FirstOrDefault();
         return state?.Flag("granted") != true ? "is not granted here"
             : state.Flag("standby") == true ? "is in standby"
             : null;
@@ -161,9 +182,7 @@ internal sealed class StopReasons
     // Null unless the service is banned from every node that could run it.
     private StopReason? BanOf(PacemakerService service, ILookup<string, ServiceBan> bans)
     {
-        HashSet<string> nodes = service.IsStopped
-            ? [.. _view.AllNodes.Where(static node => node.TakesServices).Select(static node => node.Name)]
-            : [.. service.Nodes];
+        HashSet<string> nodes = service.IsStopped ? _availableNodes : [.. service.Nodes];
         ServiceBan[] own =
         [
             .. service.Ids.SelectMany(id => bans[id])
