@@ -317,17 +317,19 @@ def test_container_of_the_exec_sample_runs_and_stops_its_service(cluster):
     assert "service: stopping" in node.journal("billing")
 
 
-def test_container_below_exec_gets_one_warning_on_each_node(cluster):
-    cluster.boot()
+def test_container_below_exec_is_refused_once_by_each_unit_until_it_is_allowed(cluster):
+    node = cluster.boot()[0]
     container = Container(cluster, "docker", stop_time=0).make_image_without_exec()
-    unit = "quorum-leader@billing"
-    for node in cluster.nodes:
-        node.write("/usr/local/bin/billing",
-                   "#!/bin/sh\nexec docker run --rm --network=host -v /dev/shm:/dev/shm localhost/billing\n", 755)
-        node.run(f"systemctl enable --now {unit}")
-    until(container.events, "the container runs in spite of the warning")
-    for node in cluster.nodes:
-        assert until(lambda: node.journal(unit).count("Docker's client"), f"exec warns on {node}") == 1
+    node.write("/usr/local/bin/billing",
+               "#!/bin/sh\nexec docker run --rm --network=host -v /dev/shm:/dev/shm localhost/billing\n", 755)
+    for unit in ("quorum-exec@billing", "quorum-notify@billing", "quorum-leader@billing"):
+        node.run(f"systemctl start --no-block {unit}")
+        node.until(f"systemctl is-failed {unit}")
+        assert (node.show(unit, "ExecMainStatus"), node.show(unit, "NRestarts")) == ("64", "0")
+        assert node.journal(unit).count("Docker's client") == 1
+    node.edit(unit, f"[Service]\nEnvironment={manual.span('docs/exec.md', 'QUORUM_ALLOW_UNSTOPPABLE')}\n")
+    node.run(f"systemctl start {unit}")
+    until(container.events, "the container runs")
 
 
 def test_container_of_a_plain_client_is_healthy_only_while_its_node_is_quorate(cluster):

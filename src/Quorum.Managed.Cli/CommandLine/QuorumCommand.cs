@@ -129,7 +129,9 @@ internal static class QuorumCommand
             "  2      exec's guard (a watchdog process) failed before CMD started.\n" +
             "  64     The command line is invalid, or its options cannot work here.\n" +
             "         For example, --grace is too long for the lease, or\n" +
-            "         Pacemaker denies access with --pacemaker.\n" +
+            "         Pacemaker denies access with --pacemaker. With --leader or\n" +
+            "         --strict, also if exec knows that it cannot stop CMD, as with\n" +
+            $"         docker or sudo. {UnstoppableCommand.Variable}=1 allows that.\n" +
             "  125    One of CMD's processes could not be killed.\n" +
             "  126    CMD could not be run.\n" +
             "  127    CMD was not found.\n" +

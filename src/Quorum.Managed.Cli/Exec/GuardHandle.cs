@@ -35,7 +35,7 @@ internal sealed unsafe class GuardHandle
     // Whether the guard has reported that it ends the command, or that it has.
     private bool _hasAnswered;
     private Moment _preparedAt = Libc.Now;
-    private string? _withoutGroup;
+    private Action? _withoutGroup;
 
     // start: starts a guard, or throws IOException.
     public GuardHandle(Func<(int Pid, Channel Channel)> start, ExecOptions options, Action<string> notify)
@@ -70,8 +70,8 @@ internal sealed unsafe class GuardHandle
     // The command's pid, and the number of its group.
     public int Command { get; private set; }
 
-    // Says this once, before the command starts, if it turns out that the command has no control group.
-    public void WarnWithoutGroup(string warning) => _withoutGroup = warning;
+    // Calls this once, before the command starts, if it turns out that the command has no control group.
+    public void CallWithoutGroup(Action action) => _withoutGroup = action;
 
     public void Send(GuardMessage message) => _ = _channel.Send(message);
 
@@ -171,9 +171,9 @@ internal sealed unsafe class GuardHandle
         {
             Command = received.Pid;
             IsReady = true;
-            if (_withoutGroup is { } warning && !CommandCgroup.Contains(_pid, Command))
+            if (_withoutGroup is { } action && !CommandCgroup.Contains(_pid, Command))
             {
-                _notify(warning);
+                action();
             }
 
             _withoutGroup = null;

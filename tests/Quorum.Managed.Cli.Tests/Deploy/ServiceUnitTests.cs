@@ -50,6 +50,15 @@ public sealed class ServiceUnitTests
     public void Unit_that_runs_exec_is_delegated(string file) =>
         Assert.That(ValueOf(Read(file), "Delegate"), Is.EqualTo("yes"));
 
+    // exec would refuse again, every second.
+    [TestCase("systemd/quorum-exec@.service")]
+    [TestCase("systemd/quorum-leader@.service")]
+    [TestCase("systemd/quorum-notify@.service")]
+    [TestCase("../samples/Container/billing.container")]
+    [TestCase("../samples/Container/billing.service")]
+    public void Unit_that_runs_exec_does_not_retry_a_refusal(string file) =>
+        Assert.That(ValueOf(Read(file), "RestartPreventExitStatus").Split(' '), Does.Contain("64"));
+
     // Only a loss of quorum is in a hurry. exec still ends before systemd ends it.
     [TestCase("systemd/quorum-exec@.service")]
     [TestCase("systemd/quorum-leader@.service")]

@@ -9,19 +9,36 @@ public sealed class ExecDockerTests : ExecFixture
     [TearDown]
     public void DeleteMemory() => File.Delete("/dev/shm/quorum_managed.election." + _name);
 
-    [TestCase("--leader NAME", 1)]
-    [TestCase("--strict", 1)]
-    [TestCase("", 0)]
-    public async Task Script_with_Dockers_client_runs_and_gets_a_warning_if_it_must_run_alone(string options, int count)
+    [TestCase("--leader NAME", "", 64, "^quorum: the command seems to run Docker's client.*inside the container")]
+    [TestCase("--strict", "", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
+    [TestCase("--strict", "0", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
+    [TestCase("--strict", "1", 9, "warning: the command seems to run Docker's client")]
+    [TestCase("", "", 9, "")]
+    public async Task Script_with_Dockers_client_is_refused_if_it_must_run_alone(
+        string options, string allowed, int exitCode, string error)
     {
         await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
         await ScriptAsync("billing", "#!/bin/sh\nexec $FOLDER/docker run --rm billing\n");
         await using NodeProcess exec = InShell(
-            $"PATH=$PATH:$FOLDER exec $QUORUM --restart {options.Replace("NAME", _name, StringComparison.Ordinal)} "
-            + "billing");
+            $"QUORUM_ALLOW_UNSTOPPABLE={allowed} PATH=$PATH:$FOLDER exec $QUORUM --restart "
+            + $"{options.Replace("NAME", _name, StringComparison.Ordinal)} billing");
         CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(exitCode), end.Error);
+        Assert.That(end.Error.Split('\n'), Has.Some.Match(error));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(options is "" ? 0 : 1).Contain("Docker"));
+    }
+
+    // As in the entrypoint of PostgreSQL's image. A file that cannot be executed is no client.
+    [Test]
+    public async Task Script_that_only_mentions_a_client_which_is_not_installed_runs([Values] bool hasPlainFile)
+    {
+        SetConsensus(TimeSpan.FromHours(1));
+        string client = Path.Combine(Folder, "docker");
+        await File.WriteAllTextAsync(hasPlainFile ? client : client + ".txt", "");
+        string script = await ScriptAsync("billing", $"#!/bin/sh\n: <<END\n\"{client} run\".\nEND\nexit 9\n");
+        CommandResult end = await RunAsync(Words(["--strict"], script));
         Assert.That(end.ExitCode, Is.EqualTo(9), end.Error);
-        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("Docker's client.*keep running.*containers.md"));
+        Assert.That(end.Error, Does.Not.Contain("Docker"));
     }
 
     [Test]

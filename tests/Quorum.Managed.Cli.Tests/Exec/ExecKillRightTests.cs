@@ -184,7 +184,9 @@ public sealed class ExecKillRightTests : ExecFixture
     [TestCase("", "-kill", "true", 0)]
     [TestCase("--strict", "-chown", "true", 0)]
     [TestCase("--strict", "-kill,-setuid", "true", 0)]
-    [TestCase("--strict", "-kill,-setuid", "sudo", 1)]
+    [TestCase("--strict", "-kill", "gosu", 1)]
+    [TestCase("", "-kill,-setuid", "sudo", 0)]
+    [TestCase("--strict", "-chown", "sudo", 0)]
     public async Task Warning_comes_if_the_command_must_run_alone_and_can_get_out_of_reach(
         string option, string dropped, string program, int count)
     {
@@ -194,6 +196,30 @@ public sealed class ExecKillRightTests : ExecFixture
         CommandResult end = await EndAsync(exec);
         Assert.That(end.ExitCode, Is.Zero, end.Error);
         Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*CAP_KILL.*exec itself as that user"));
+    }
+
+    [TestCase("--strict", "-kill,-setuid", "sudo")]
+    [TestCase("--leader", "-kill,-setuid", "sudo")]
+    [TestCase("--strict", "-kill", "su")]
+    [TestCase("--strict", "-kill", "gosu")]
+    public async Task Command_that_is_known_to_get_out_of_reach_is_refused(
+        string option, string dropped, string program)
+    {
+        string path = await ScriptAsync(program, "#!/bin/sh\necho ran\n");
+        string[] options = option is "--leader" ? [option, _name, "--restart"] : [option, "--restart"];
+
+        // With a shell in between, the container does not end with exec.
+        string[] words =
+            ["sh", "-c", "\"$@\"; exit", "sh", "setpriv", "--bounding-set=" + dropped, .. Words(options, path)];
+        await using NodeProcess refused = InContainer(words);
+        CommandResult end = await EndAsync(refused);
+        Assert.That((end.ExitCode, end.Output), Is.EqualTo((64, "")), end.Error);
+        Assert.That(end.Error, Does.Match("exec itself as that user.*QUORUM_ALLOW_UNSTOPPABLE=1"));
+
+        await using NodeProcess allowed = InContainer(["env", "QUORUM_ALLOW_UNSTOPPABLE=1", .. words]);
+        end = await EndAsync(allowed);
+        Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "ran\n")), end.Error);
+        Assert.That(end.Error, Does.Match("warning: .*exec itself as that user"));
     }
 
     private string[] Alone(string option, string script) => Words(

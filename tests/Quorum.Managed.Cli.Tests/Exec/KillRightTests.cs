@@ -1,0 +1,22 @@
+namespace Quorum.Managed.Cli.Tests;
+
+public sealed class KillRightTests
+{
+    private const ulong Kill = 1 << 5;
+    private const ulong SetUser = 1 << 7;
+
+    // Null: no problem. False: a warning. True: a refusal.
+    [TestCase("/usr/bin/sudo -n billing", 0UL, false, true)]
+    [TestCase("sudo billing", 0UL, true, true)]
+    [TestCase("env A=1 nice -n 5 doas billing", 0UL, false, true)]
+    [TestCase("sudo billing", Kill, false, null)]
+    [TestCase("env grep sudo", 0UL, false, null)]
+    [TestCase("gosu billing billing", SetUser, false, true)]
+    [TestCase("gosu billing billing", SetUser, true, false)]
+    [TestCase("setpriv --reuid=1000 billing", SetUser, false, true)]
+    [TestCase("setpriv --no-new-privs billing", SetUser, false, false)]
+    [TestCase("billing", SetUser, false, false)]
+    public void Only_a_known_change_of_the_user_is_certain(
+        string command, ulong capabilities, bool endsContainer, bool? isCertain) => Assert.That(
+        KillRight.ProblemOf(command.Split(' '), capabilities, endsContainer)?.IsCertain, Is.EqualTo(isCertain));
+}
