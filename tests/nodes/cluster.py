@@ -16,6 +16,14 @@ BUILT = WORK / "built"
 BOUND = 240
 interrupted = threading.Event()
 
+FENCE_NOBODY = """#!/bin/sh
+case $(sed -n 's/^action=//p') in
+metadata) echo '<resource-agent name="fence_nobody"><parameters/><actions/></resource-agent>' ;;
+monitor) ;;
+*) exit 1 ;;
+esac
+"""
+
 
 class CommandFailed(Exception):
     pass
@@ -127,6 +135,15 @@ class Cluster:
         # A node that is still starting would miss the setting, and may then become the one that starts resources.
         self.until_online()
         self.nodes[0].run("crm_attribute --name stonith-enabled --update false")
+        self.until_whole()
+
+    def enable_fencing(self):
+        """A leader resource needs it. The device can fence nobody, and an attempt fails until_whole."""
+        for node in self.nodes:
+            node.write("/usr/sbin/fence_nobody", FENCE_NOBODY, 755)
+        self.nodes[0].run("""stonith='<primitive id="nobody" class="stonith" type="fence_nobody"/>'
+            cibadmin --create --scope resources --xml-text "$stonith"
+            crm_attribute --name stonith-enabled --update true""")
         self.until_whole()
 
     def until_online(self):

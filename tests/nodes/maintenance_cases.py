@@ -24,6 +24,7 @@ def options(text):
 
 def create_leader_resource(cluster):
     cluster.start_pacemaker()
+    cluster.enable_fencing()
     cluster.nodes[0].run(manual.line("docs/pacemaker.md", "pcs resource create billing"))
 
 

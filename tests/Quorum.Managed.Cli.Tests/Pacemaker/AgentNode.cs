@@ -72,6 +72,7 @@ internal sealed class AgentNode : IDisposable
             owner=cib/leader-resource-billing
             case $* in
             *lrm_rsc_op*) exit 105 ;;
+            *stonith-enabled*) [ -e fencing ] || exit 105 ;;
             *//primitive*) cat namesakes 2>/dev/null || exit 105 ;;
             *--delete*) case $* in *"'$(cat $owner 2>/dev/null)'"*) mv $owner deleted ;; esac ;;
             *--create*) [ ! -e $owner ] || exit 108; echo "$5" | sed "s/.*value='\([^']*\)'.*/\1/" >$owner ;;
@@ -123,6 +124,13 @@ internal sealed class AgentNode : IDisposable
         {
             Write("cib/leader-token-billing", token + "\n");
         }
+    }
+
+    /// <summary>Somebody sets the option for fencing. crm_mon then shows these attributes.</summary>
+    public void SetFencing(string attributes)
+    {
+        Write("fencing", $"<cluster_options {attributes} symmetric-cluster=\"true\"/>\n");
+        Install("crm_mon", "cat fencing");
     }
 
     /// <summary>A tool is there and fails.</summary>

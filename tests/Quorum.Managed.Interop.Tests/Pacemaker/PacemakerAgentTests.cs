@@ -79,6 +79,28 @@ public sealed class PacemakerAgentTests
         await NobodyIsFencedAsync(leader);
     }
 
+    [TestCase("false")]
+    [TestCase("Off")]
+    public async Task Resource_starts_only_when_fencing_is_on_again_and_a_leader_continues(string off)
+    {
+        string leader = await LeaderAsync();
+        await SetFencingAsync(off);
+        await ApplyAsync("--create", Resource("unfenced"));
+        (string status, string keys) = (await StatusAsync(), await KeysAsync());
+
+        await SetFencingAsync("yes");
+        await Cluster.RunAsync("exec", "1", "crm_resource", "--cleanup", "--resource", "unfenced");
+        await Cluster.RunAsync(
+            "exec", "1", "sh", "-c", "until crm_mon -1 | grep -q 'unfenced.*Started'; do sleep 0.5; done");
+        await ApplyAsync("--delete", "<primitive id='unfenced'/>");
+        Assert.That(status, Does.Contain("fencing is off").And.Contain("(Source=Election)"));
+        Assert.That(keys, Does.Not.Contain("leader.unfenced "));
+        await NobodyIsFencedAsync(leader);
+
+        Task SetFencingAsync(string value) =>
+            Cluster.RunAsync("exec", "1", "crm_attribute", "--name", "stonith-enabled", "--update", value);
+    }
+
     [Test]
     public async Task Remote_node_is_not_fenced()
     {
