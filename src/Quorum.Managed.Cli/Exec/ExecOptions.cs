@@ -18,6 +18,10 @@ internal sealed record ExecOptions(
     int? TimeoutCode,
     int NotEndedCode)
 {
+    // From SIGTERM to SIGKILL for the processes that a command leaves behind when it ends by itself. A finished job
+    // keeps its lead for that long.
+    public TimeSpan LeftoverGrace { get; init; } = StopGrace;
+
     // Whether the guard locks its memory, because it shares a memory.high with the command.
     public bool LocksMemory { get; init; }
 

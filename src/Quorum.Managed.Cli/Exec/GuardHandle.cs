@@ -21,6 +21,7 @@ internal sealed unsafe class GuardHandle
     private readonly Action<string> _notify;
     private readonly TimeSpan _grace;
     private readonly TimeSpan _stopGrace;
+    private readonly TimeSpan _leftoverGrace;
 
     // The schedule that the guard should keep to, once the command is being stopped.
     private readonly KillSchedule _schedule;
@@ -45,6 +46,7 @@ internal sealed unsafe class GuardHandle
         (_pid, _channel) = start();
         _grace = options.Grace;
         _stopGrace = options.StopGrace;
+        _leftoverGrace = options.LeftoverGrace;
         _schedule = new KillSchedule(_tree, group: null);
         if (!_tree.CanRead)
         {
@@ -127,9 +129,9 @@ internal sealed unsafe class GuardHandle
         Send(GuardMessage.Lose());
     }
 
-    // The guard has begun to stop the command by itself.
+    // The guard has begun to stop the command by itself: its time is over, or it has left processes behind.
     public void OnEnding() =>
-        BeginEnding(_grace > _stopGrace ? _grace : _stopGrace, KillCause.StopGrace, hasAnswered: true);
+        BeginEnding(_grace > _leftoverGrace ? _grace : _leftoverGrace, KillCause.StopGrace, hasAnswered: true);
 
     // Returns when every process of the command is stopped, or the guard does not answer.
     public void Suspend()

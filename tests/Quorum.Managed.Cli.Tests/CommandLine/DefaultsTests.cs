@@ -8,17 +8,19 @@ namespace Quorum.Managed.Cli.Tests;
 // cannot fail them. These tests read private members, because measuring a time cannot show that it is exact.
 public sealed class DefaultsTests
 {
-    [TestCase("", 8, 8)]
-    [TestCase("--leader a", 8, 8)]
-    [TestCase("--strict", 1, 1)]
-    [TestCase("--grace 30s", 30, 30)]
-    [TestCase("--stop-grace 80s", 8, 80)]
-    public void Exec_has_the_documented_times(string given, int grace, int stopGrace) => Assert.Multiple(() =>
+    [TestCase("", 8, 80, 8)]
+    [TestCase("--leader a", 8, 80, 8)]
+    [TestCase("--strict", 1, 80, 8)]
+    [TestCase("--grace 30s", 30, 30, 30)]
+    [TestCase("--stop-grace 5m", 8, 300, 300)]
+    public void Exec_has_the_documented_times(
+        string given, int grace, int stopGrace, int leftoverGrace) => Assert.Multiple(() =>
     {
         ExecCommand exec = CreateExec();
         ExecOptions options = OptionsOf(exec, CommandOf(exec).Parse($"{given} -- sleep"));
         Assert.That(options.Grace.TotalSeconds, Is.EqualTo(grace));
         Assert.That(options.StopGrace.TotalSeconds, Is.EqualTo(stopGrace));
+        Assert.That(options.LeftoverGrace.TotalSeconds, Is.EqualTo(leftoverGrace));
         Assert.That(options.MaxStaleness.TotalSeconds, Is.EqualTo(2));
         Assert.That(options.Settle, Is.EqualTo(TimeSpan.Zero));
         Assert.That(options.Timeout, Is.Null);

@@ -328,8 +328,8 @@ internal sealed unsafe class Guard(
 
         // What the first process has left always gets SIGTERM.
         SignalCommand(_hasEnded ? SignalNumber.Terminate : signal, _hasEnded ? Reach.Everyone : reach);
-        schedule.Begin(
-            Libc.Now, _isLost ? options.Grace : options.StopGrace, _isLost ? KillCause.Grace : KillCause.StopGrace);
+        TimeSpan stopGrace = cause == EndCause.LeftBehind ? options.LeftoverGrace : options.StopGrace;
+        schedule.Begin(Libc.Now, _isLost ? options.Grace : stopGrace, _isLost ? KillCause.Grace : KillCause.StopGrace);
         _ = exec.Send(GuardMessage.Ending(cause));
     }
 

@@ -145,6 +145,30 @@ public sealed class GuardTests : ChildrenFixture
         Assert.That(IsKilled(Command));
     }
 
+    // In a planned stop, they may be the real program, whose script has ended at SIGTERM.
+    [Test]
+    public void Leftovers_have_the_stop_grace_only_in_a_planned_stop([Values] bool isStopping)
+    {
+        Start(Options with { LeftoverGrace = ShortGrace }, InHours(1));
+        int leftover = SpawnSleeper();
+        if (isStopping)
+        {
+            _guard.Handle(GuardMessage.Stop(SignalNumber.Terminate, Reach.FirstProcess));
+        }
+
+        _ = Libc.Kill(Command, SignalNumber.Kill);
+        ReapUntil(GuardMessageKind.Ended);
+        PassTo(Libc.Now + TimeSpan.FromSeconds(1));
+        Assert.That(IsKilled(leftover), Is.False);
+        PassTo(Libc.Now + ShortGrace);
+        Assert.That(IsKilled(leftover), Is.EqualTo(!isStopping));
+    }
+
+    // An exec that was not restarted after an upgrade starts the new guard.
+    [Test]
+    public void Options_without_their_last_part_give_leftovers_the_stop_grace() =>
+        Assert.That(GuardOptions.Parse("1:2:False:True:3:False").LeftoverGrace.Ticks, Is.EqualTo(2));
+
     [Test]
     public void Planned_stop_does_not_let_the_command_outlive_the_lease()
     {
