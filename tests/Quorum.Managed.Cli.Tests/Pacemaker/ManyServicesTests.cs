@@ -63,7 +63,8 @@ public sealed class ManyServicesTests
             Shape.TicketsOfOneTag => Each(0, half, static i => $"<rsc_ticket rsc='early' ticket='t{i}'/>"),
             _ => "",
         };
-        return XElement.Parse($"<cib><constraints>{constraints}</constraints>{Tag("early", 0)}{Tag("late", half)}</cib>");
+        string tags = Tag("early", 0) + Tag("late", half);
+        return XElement.Parse($"<cib><constraints>{constraints}</constraints>{tags}</cib>");
 
         string Set(int first) => $"<resource_set sequential='false'>{Members("resource_ref", first)}</resource_set>";
 
