@@ -73,7 +73,7 @@ internal sealed class MapCommand(
     private async Task<int> ShowAsync(CancellationToken cancellationToken)
     {
         Pid1Signals.EndOnSignals();
-        List<string> lines = await AnswerLimit.AskAsync(
+        List<KeyValuePair<string, CmapValue>> keys = await AnswerLimit.AskAsync(
             options,
             async limit =>
             {
@@ -82,7 +82,7 @@ internal sealed class MapCommand(
                 return await ListAsync(connection, limit.Token);
             },
             cancellationToken);
-        if (lines.Count == 0)
+        if (keys.Count == 0)
         {
             string name = map == CmapMap.Statistics ? "statistics map" : "configuration map";
             host.WriteError(prefix.Length == 0
@@ -91,7 +91,7 @@ internal sealed class MapCommand(
             return ExitCodes.NothingFound;
         }
 
-        return host.Write(writer => lines.ForEach(writer.WriteLine), ExitCodes.Done);
+        return host.WriteLines(keys.Select(LineOf), ExitCodes.Done);
     }
 
     // Ends only by an exception: the daemon is gone or silent, nobody reads, or a signal came.
@@ -103,7 +103,7 @@ internal sealed class MapCommand(
         Task tracking = Task.CompletedTask;
         try
         {
-            List<string> lines = await AnswerLimit.AskAsync(
+            List<KeyValuePair<string, CmapValue>> keys = await AnswerLimit.AskAsync(
                 options,
                 async limit =>
                 {
@@ -123,7 +123,7 @@ internal sealed class MapCommand(
                 },
                 cancellationToken);
             CmapConnection connection = opened!;
-            lines.ForEach(host.Out.WriteLine);
+            keys.ForEach(one => host.Out.WriteLine(LineOf(one)));
             await host.Out.FlushAsync(cancellationToken);
             if (statistic is not null)
             {
@@ -164,18 +164,16 @@ internal sealed class MapCommand(
         }
     }
 
-    // Reads all keys before any is shown, because a partial list would look complete.
-    private async ValueTask<List<string>> ListAsync(CmapConnection connection, CancellationToken cancellationToken)
+    // Reads all keys before any is shown, because a partial list would look complete. Their lines would take several
+    // times the memory of the values, so each is made only when it is written.
+    private ValueTask<List<KeyValuePair<string, CmapValue>>> ListAsync(
+        CmapConnection connection, CancellationToken cancellationToken)
     {
         connection.AllowUnsafeListing = allowUnsafe;
-        List<string> lines = [];
-        await foreach ((string key, CmapValue value) in connection.ListAsync(prefix, cancellationToken))
-        {
-            lines.Add(MapLine.Of(key, value, json));
-        }
-
-        return lines;
+        return connection.ListAsync(prefix, cancellationToken).ToListAsync(cancellationToken);
     }
+
+    private string LineOf(KeyValuePair<string, CmapValue> entry) => MapLine.Of(entry.Key, entry.Value, json);
 
     private async Task ReadAsync(CmapConnection connection, CancellationToken cancellationToken)
     {

@@ -161,7 +161,10 @@ public sealed class NodeListTests : CorosyncFixture
         RecipeJob Start(Need need, string name, params string[] options)
         {
             string file = $"{_cluster.StateDirectory}/node1/{name}.lock";
-            string[] command = [QuorumCli.Program, "exec", "--restart", .. options, "--", "sh", "-c", Program, file];
+            string[] command =
+            [
+                QuorumCli.Program, "exec", "--restart", "--stop-grace=1s", .. options, "--", "sh", "-c", Program, file,
+            ];
             _started.Add(new(new Recipe(name, need, command) { WorkingLine = "^pid " }, _cluster.Node(node)));
             return _started[^1];
         }
