@@ -46,7 +46,7 @@ public sealed class PackageTests
     [TestCaseSource(nameof(Ids))]
     public void Package_has_readme_license_icon_documentation_symbols_and_repository(string id)
     {
-        string path = Directory.GetFiles(PackageFeed.Packages, $"{id}.?.?.?.nupkg").Single();
+        string path = Path.Combine(PackageFeed.Packages, $"{id}.{Build.Version}.nupkg");
         using ZipArchive package = ZipFile.OpenRead(path);
         string[] names = [.. package.Entries.Select(entry => entry.FullName)];
         string assembly = id switch

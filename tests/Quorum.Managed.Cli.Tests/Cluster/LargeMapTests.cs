@@ -20,8 +20,11 @@ public sealed class LargeMapTests
             simulator.SetKey($"large.{i}", value);
         }
 
-        CommandResult end = await CommandProcess.RunInShellAsync(
-            "set -o pipefail; \"$@\" | wc -l", "map", "large.", "--endpoint", simulator.Endpoint);
+        // Each key takes two round trips, which add up to minutes on a busy machine.
+        await using NodeProcess map = CommandProcess.StartInShell(
+            "set -o pipefail; \"$@\" | wc -l", "map", "large.", "--timeout", "1h", "--endpoint", simulator.Endpoint);
+        map.CloseInput();
+        CommandResult end = await map.WaitAsync(Wait.BuildBound);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((exitCode, lines)), end.Error);
         Assert.That(end.Error, Does.Match(error).And.Not.Contain("ulimit"));
     }
