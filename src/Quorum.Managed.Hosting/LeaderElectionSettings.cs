@@ -88,12 +88,16 @@ public sealed class LeaderElectionSettings
     public Collection<uint> AdditionalTrustedUids { get; } = [];
 
     /// <summary>
-    /// How long the library waits before it ends the process, when a background service's work fails to stop after
-    /// leadership is lost. Defaults to 1 s. Must be between zero and one day, or
-    /// <see cref="Timeout.InfiniteTimeSpan"/>. For an infinite delay, write <c>"never"</c> as the value in a
-    /// configuration file. The work can then keep running while another leader takes over.
+    /// How long the library waits before it ends the process, when the leader's work fails to stop after leadership is
+    /// lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>. For an
+    /// infinite delay, write <c>"never"</c> as the value in a configuration file. The work can then keep running while
+    /// another leader takes over.
     /// </summary>
     /// <remarks>
+    /// <para>
+    /// If you call <see cref="ILeaderElection.RunWhileLeaderAsync"/> yourself, see
+    /// <see cref="LeaderElectionOptions.ExitDelay"/>. The following describes a background service.
+    /// </para>
     /// <para>
     /// Cancelled work first gets its grace period (<see cref="RunWhileLeaderOptions.Grace"/>) to stop. If it keeps
     /// running, this delay begins, and the host shuts down. If the work is still running after the delay, the library
@@ -113,7 +117,7 @@ public sealed class LeaderElectionSettings
     /// to stop, and by default fences the node if that takes too long.
     /// </para>
     /// </remarks>
-    public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
+    public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;
 
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()
     {
@@ -127,6 +131,7 @@ public sealed class LeaderElectionSettings
             ConnectTimeout = ConnectTimeout,
             AdditionalTrustedUids = AdditionalTrustedUids,
         },
+        ExitDelay = ExitDelay,
         UnobservedError = unobservedError,
     };
 }
@@ -136,6 +141,5 @@ internal sealed class LeaderElectionSettingsValidator(IEnumerable<SettingsSectio
     : IValidateOptions<LeaderElectionSettings>
 {
     public ValidateOptionsResult Validate(string? name, LeaderElectionSettings options) =>
-        SettingsSection.Validate<LeaderElectionSettings>(
-            sections, name, options.ExitDelay, () => options.ToOptions(null).Validate());
+        SettingsSection.Validate<LeaderElectionSettings>(sections, name, () => options.ToOptions(null).Validate());
 }

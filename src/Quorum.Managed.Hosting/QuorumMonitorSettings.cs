@@ -194,12 +194,16 @@ public sealed class QuorumMonitorSettings
     public HealthStatus InquorateHealth { get; set; } = HealthStatus.Unhealthy;
 
     /// <summary>
-    /// How long the library waits before it ends the process, when a background service's work fails to stop after
-    /// quorum is lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>.
-    /// For an infinite delay, write <c>"never"</c> as the value in a configuration file. The work can then keep running
-    /// while another node takes over.
+    /// How long the library waits before it ends the process, when work fails to stop after quorum is lost. Defaults to
+    /// 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>. For an infinite delay, write
+    /// <c>"never"</c> as the value in a configuration file. The work can then keep running while another node takes
+    /// over.
     /// </summary>
     /// <remarks>
+    /// <para>
+    /// If you call <see cref="IQuorumMonitor.RunWhileQuorateAsync"/> yourself, see
+    /// <see cref="QuorumMonitorOptions.ExitDelay"/>. The following describes a background service.
+    /// </para>
     /// <para>
     /// Cancelled work first gets its grace period (<see cref="RunWhileQuorateOptions.Grace"/>) to stop. If it keeps
     /// running, this delay begins, and the host shuts down. If the work is still running after the delay, the library
@@ -219,7 +223,7 @@ public sealed class QuorumMonitorSettings
     /// without quorum while another node takes over.
     /// </para>
     /// </remarks>
-    public TimeSpan ExitDelay { get; set; } = ServiceHost.DefaultExitDelay;
+    public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;
 
     internal static QuorumEndpoint EndpointOf(string text) =>
         string.Equals(text, DefaultEndpoint, StringComparison.Ordinal)
@@ -249,6 +253,7 @@ public sealed class QuorumMonitorSettings
         IncludeNames = IncludeNames,
         ReconnectDelay = ReconnectDelay,
         ReconnectMaxDelay = ReconnectMaxDelay,
+        ExitDelay = ExitDelay,
         UnobservedError = unobservedError,
     };
 }
@@ -264,8 +269,7 @@ internal sealed class QuorumMonitorSettingsValidator(IEnumerable<SettingsSection
             return ValidateOptionsResult.Fail("InquorateHealth must be Degraded or Unhealthy.");
         }
 
-        return SettingsSection.Validate<QuorumMonitorSettings>(
-            sections, name, options.ExitDelay, () => options.ToOptions(null).Validate());
+        return SettingsSection.Validate<QuorumMonitorSettings>(sections, name, () => options.ToOptions(null).Validate());
     }
 }
 

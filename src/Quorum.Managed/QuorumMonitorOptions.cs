@@ -214,6 +214,25 @@ public sealed record QuorumMonitorOptions
     /// </remarks>
     public Action<Exception>? UnobservedError { get; init; }
 
+    /// <summary>
+    /// How long the library waits before it ends the process with exit code 1, if the work of
+    /// <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has outlived its grace period and runs without quorum. Defaults
+    /// to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>, with which the work can keep
+    /// running while another node takes over.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// With <see cref="RunWhileQuorateOptions.Strict"/>, the delay begins when the work's lease is lost or about to end,
+    /// or when you dispose the monitor. For other work, the delay runs only while the monitor is running and does not
+    /// report <see cref="QuorumState.Quorate"/>. It begins again with each loss of quorum.
+    /// </para>
+    /// <para>
+    /// The process is not ended if the work stops during this delay, while a debugger is attached, or if the monitor
+    /// uses a simulator in the same process.
+    /// </para>
+    /// </remarks>
+    public TimeSpan ExitDelay { get; init; } = ProcessEnd.DefaultDelay;
+
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,
     // each such program would have to wait for the daemon's timeouts.
     internal bool AsksOnce { get; init; }
@@ -247,6 +266,7 @@ public sealed record QuorumMonitorOptions
         Check(RecoverySettleTime ?? TimeSpan.Zero, TimeSpan.Zero, nameof(RecoverySettleTime));
         Check(ReconnectDelay, TimeSpan.FromMilliseconds(1), nameof(ReconnectDelay));
         Check(ReconnectMaxDelay, ReconnectDelay, nameof(ReconnectMaxDelay));
+        ProcessEnd.CheckDelay(ExitDelay);
     }
 
     private static void Check(TimeSpan value, TimeSpan least, string name)

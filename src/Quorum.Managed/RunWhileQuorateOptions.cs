@@ -18,8 +18,8 @@ public sealed record RunWhileQuorateOptions
     /// <remarks>
     /// <para>
     /// If the work has not stopped by the end of the grace period, <see cref="QuorumMonitor.RunWhileQuorateAsync"/>
-    /// throws <see cref="TimeoutException"/> while the work is still running. If the work must not continue, end the
-    /// process.
+    /// throws <see cref="TimeoutException"/> while the work is still running. If it runs without quorum, the library
+    /// then ends the process after <see cref="QuorumMonitorOptions.ExitDelay"/>.
     /// </para>
     /// <para>
     /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an

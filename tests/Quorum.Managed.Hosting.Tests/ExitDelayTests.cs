@@ -74,7 +74,7 @@ public sealed class ExitDelayTests
     }
 
     // A term that does not say that it is simulated, because such a term never ends a process.
-    private sealed class RealTerm(FakeTerm fake) : ILeaderSource, ILeaderTerm
+    internal sealed class RealTerm(FakeTerm fake) : ILeaderSource, ILeaderTerm
     {
         public FakeTerm Fake => fake;
 

@@ -57,6 +57,12 @@ internal static class HungHost
             return 0;
         }
 
+        if (args is [ExitWithoutHostTests.Argument, var kind, var story])
+        {
+            await ExitWithoutHostTests.PlayAsync(kind, story);
+            return 0;
+        }
+
         if (args is [ExitReasonTests.Argument])
         {
             await ExitReasonTests.PlayAsync();

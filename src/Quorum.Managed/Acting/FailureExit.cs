@@ -14,6 +14,8 @@ internal static class FailureExit
     // Returns at once, and ends this process whatever its threads wait for. ProcessEnd decides when.
     public static void Force(string reason)
     {
+        // The work can end in this very moment, and Main then returns.
+        ReplaceSuccess();
         Start(static () =>
         {
             Thread.Sleep(CleanupTimeout);

@@ -66,7 +66,7 @@ internal sealed class GraceTimer : IDisposable
             + (isStarved && MonitorClock.IsReal(_work.Time)
                 ? "The thread pool is starved, so the work may have had no thread on which to end. Find the code "
                 + "that blocks threads of the pool."
-                : "Other processes are waiting for this one, or may soon take over. End this process."));
+                : "Make the work end sooner when its cancellation token is cancelled."));
     }
 
     public void Dispose() => _timer?.Dispose();

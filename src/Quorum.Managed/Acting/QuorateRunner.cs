@@ -7,6 +7,9 @@ internal sealed class QuorateRunner(
     RunWhileQuorateOptions options,
     Action<Exception>? unobservedError)
 {
+    // A fake has no such option, because it never ends a process.
+    public TimeSpan ExitDelay { get; init; } = Timeout.InfiniteTimeSpan;
+
     // snapshots end when the monitor is disposed.
     public static async Task<QuorumSnapshot> WaitForQuorumAsync(
         IAsyncEnumerable<QuorumSnapshot> snapshots, string monitor)
@@ -37,6 +40,8 @@ internal sealed class QuorateRunner(
                 PeriodWork periodWork = new(work, grace, options.Strict, monitor.Time, unobservedError)
                 {
                     Owner = monitor,
+                    Monitor = options.Strict ? null : monitor,
+                    ExitDelay = ExitDelay,
                     DefaultGraceFor = options.FitsGrace ? options.GraceFor : null,
                 };
                 WorkOutcome outcome = await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false);

@@ -3,6 +3,8 @@ namespace Quorum.Managed;
 // What the running calls of one period share, so that no call needs a thread or a timer of its own.
 internal sealed class RunningCalls(LossThreads? threads = null)
 {
+    private bool _isExiting;
+
     // One loss can end all real periods, so they share the threads of the process. A fake's period has its own, so that
     // tests which run side by side do not count each other's calls.
     public LossThreads Threads { get; } = threads ?? new();
@@ -11,4 +13,7 @@ internal sealed class RunningCalls(LossThreads? threads = null)
 
     // Of the calls that wait for a renewal of the period, only the one that holds this lock looks for it.
     public SemaphoreSlim RenewalCheckLock { get; } = new(1);
+
+    // True only for the first caller. Thousands of calls can be overdue at once, and each exit starts two threads.
+    public bool TryClaimExit() => !Interlocked.Exchange(ref _isExiting, true);
 }

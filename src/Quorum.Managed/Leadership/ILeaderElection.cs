@@ -84,7 +84,8 @@ public interface ILeaderElection
     /// </returns>
     /// <exception cref="TimeoutException">
     /// The work was cancelled and did not stop within <see cref="RunWhileLeaderOptions.Grace"/>. It is still running,
-    /// and will not be started again.
+    /// and will not be started again. If leadership is lost or about to end, the library ends the process after
+    /// <see cref="LeaderElectionOptions.ExitDelay"/>, even if you catch this exception.
     /// </exception>
     /// <exception cref="InvalidOperationException">
     /// <see cref="RunWhileLeaderOptions.Grace"/> is too long for an elected leader. In a real cluster, it must be less

@@ -3,7 +3,7 @@ using Quorum.Managed;
 
 namespace Pages;
 
-/// <summary>How a console program leads, hands over at SIGTERM, and ends if its work does not.</summary>
+/// <summary>How a console program leads, and hands over at SIGTERM.</summary>
 internal static class LeaderWithoutHost
 {
     public static async Task RunAsync(Func<Leadership, CancellationToken, Task> work)
@@ -29,11 +29,6 @@ internal static class LeaderWithoutHost
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The work has ended, and another process can take over.
-        }
-        catch (TimeoutException)
-        {
-            // The work still runs, and must not run beside the next leader.
-            Environment.Exit(1);
         }
     }
 }

@@ -110,11 +110,14 @@ internal sealed partial class Checker
     public void EndedByLibrary(UserProcess process)
     {
         Require(
-            process.Jobs.Exists(job => job.Last is { } last && IsTooLate(last)), $"{process} is ended without need");
+            process.Jobs.Exists(job => job.Last is { } last && IsTooLate(last))
+                || (process.SecondWork.IsCancellationRequested && !WasCalm(process, Now)),
+            $"{process} is ended without need");
 
         bool IsTooLate(Stint stint) => !(stint.EndedAt < Now - Slack)
             && (process.AwakeSince > stint.BeganAt || Now - stint.ToldAt > stint.Job.LeastGrace + ExitDelay - Slack)
             && (!WasCalm(process, stint.ToldAt ?? Now) || stint.RefusedAt is not null
+                || (stint.Job.QuorateOptions is { Strict: true } && process.DisposedAt is not null)
                 || Now - process.StoppingSince > HostedProcess.ShutdownTimeout - Slack
                     || Now - stint.ToldAt > HostedProcess.ShutdownTimeout - Slack);
     }
@@ -300,16 +303,30 @@ internal sealed partial class Checker
             // While nobody else may act, the grace begins when the pool has a thread for the work.
             Moment planned = process.WellSince + WithDrift(stint.Job.MostGrace) + Slack;
             Require(
-                Now < Moment.Later(overdue, Moment.Earlier(stint.Loss?.At + Slack, planned)) || stint.HasCallEnded,
+                Now < Moment.Later(overdue, Moment.Earlier(LastingLossOf(stint)?.At + Slack, planned))
+                    || stint.HasCallEnded,
                 $"{stint} outlives its grace without an exception");
         }
-        else if (stint.Loss is var (lostAt, why))
+
+        if (LastingLossOf(stint) is var (lostAt, why))
         {
             Require(
                 Now < Moment.Later(overdue, lostAt) + ExitDelay + Slack
                     + (process.ExitPath.Trouble == ExitTrouble.HandlerBlocks ? CleanupTimeout : TimeSpan.Zero),
                 $"{stint} has outlived its grace, {why}, and the library does not end the process");
         }
+    }
+
+    // Quorate work without Strict does harm only while its node has no yes. A disposed monitor cannot know that.
+    private (Moment At, string Why)? LastingLossOf(Stint stint)
+    {
+        if (stint.Job.QuorateOptions is not { Strict: false })
+        {
+            return stint.Loss;
+        }
+
+        (Moment At, string Why) loss = LossOfQuorum(stint.Client, null, stint.Client.YesSince);
+        return loss.At < Now && stint.Process.DisposedAt is null ? loss : null;
     }
 
     // Whether nothing had happened for so long before that time, or has happened since, that could end a yes or a term.

@@ -34,6 +34,7 @@ internal sealed class SecondElection(UserProcess process)
 
     private async Task WorkAsync(Leadership term, CancellationToken lost)
     {
+        process.SecondWork = lost;
         try
         {
             while (!lost.IsCancellationRequested)
@@ -44,6 +45,7 @@ internal sealed class SecondElection(UserProcess process)
         }
         finally
         {
+            process.SecondWork = default;
             process.World.Checker.SecondTermEnds(process);
         }
     }

@@ -110,6 +110,9 @@ internal abstract class UserProcess : SimulatedProcess
 
     public List<Job> Jobs { get; } = [];
 
+    // The token of the second election's work, while that runs.
+    public CancellationToken SecondWork { get; set; }
+
     public virtual bool IsWorking => Jobs.Exists(static job => job.Running is { ToldAt: null });
 
     // Whether other code than the work reads the state, as a health check does. Reading has effects, which can hide

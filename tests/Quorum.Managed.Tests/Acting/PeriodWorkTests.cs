@@ -90,7 +90,7 @@ public sealed class PeriodWorkTests
         time.Advance(Second);
 
         TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
-        Assert.That(error?.Message, Does.Contain("after the period ended").And.EndWith("End this process."));
+        Assert.That(error?.Message, Does.Contain("after the period ended").And.EndWith("is cancelled."));
         Assert.That((work.OverdueIn, work.IsSimulated, work.Ended.IsCompleted), Is.EqualTo((period, true, false)));
         end.SetResult();
     }

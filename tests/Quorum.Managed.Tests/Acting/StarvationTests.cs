@@ -27,7 +27,7 @@ public sealed class StarvationTests
 
         TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         end.SetResult();
-        Assert.That(error?.Message, Does.EndWith(isBlamed ? "blocks threads of the pool." : "End this process."));
+        Assert.That(error?.Message, Does.EndWith(isBlamed ? "blocks threads of the pool." : "is cancelled."));
 
         Task HangAsync(CancellationToken lost)
         {

@@ -16,6 +16,9 @@ internal sealed class FakeDaemon
 
     public List<Exception> Errors { get; } = [];
 
+    // If it is false, work that hangs ends the process.
+    public bool IsSimulated { get; init; } = true;
+
     public bool Quorate { get; set; }
 
     public Exception? ConnectError { get; set; }
@@ -180,7 +183,7 @@ internal sealed class FakeDaemon
     {
         public QuorumType QuorumType => daemon.Type;
 
-        public bool IsSimulated => true;
+        public bool IsSimulated => daemon.IsSimulated;
 
         public QuorumNotification? TakeNotification()
         {

@@ -1,0 +1,111 @@
+using Quorum.Managed.Protocol;
+using Quorum.Managed.Tests;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Hosting.Tests;
+
+/// <summary>
+/// Programs without a host whose work hangs, and that ignore the TimeoutException. Each moves its own clock, and then
+/// returns 0 from Main. So the exit code is 1 only if the library has begun to end the process by then.
+/// </summary>
+[Parallelizable(ParallelScope.Children)]
+public sealed class ExitWithoutHostTests
+{
+    public const string Argument = "--exit-without-host";
+
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    [TestCase("leader", "lose overdue wait", 1)]
+    [TestCase("leader", "lose overdue", 0)]
+    [TestCase("leader", "lose overdue end wait", 0)]
+    [TestCase("leader", "cancel overdue wait", 0)]
+    [TestCase("leader", "cancel overdue wait lose wait", 1)]
+    [TestCase("leader", "cancel overdue dispose wait", 0)]
+    [TestCase("leader", "cancel overdue dispose lose wait", 1)]
+    [TestCase("leader-never", "lose overdue wait", 0)]
+    [TestCase("monitor", "lose overdue wait", 1)]
+    [TestCase("monitor", "lose regain overdue wait", 0)]
+    [TestCase("monitor", "lose overdue regain wait", 0)]
+    [TestCase("monitor", "lose regain overdue wait lose wait", 1)]
+    [TestCase("monitor", "cancel overdue wait", 0)]
+    [TestCase("monitor", "cancel overdue wait lose wait", 1)]
+    [TestCase("monitor", "dispose overdue wait", 0)]
+    [TestCase("monitor-never", "lose overdue wait", 0)]
+    public async Task Process_is_ended_only_if_overdue_work_may_act_beside_another(string kind, string story, int code)
+    {
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story], [], keepOutput: true);
+        CommandResult end = await program.WaitAsync(Wait.Bound);
+        Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
+    }
+
+    // The program's side.
+    internal static async Task PlayAsync(string kind, string story)
+    {
+        bool leads = kind.StartsWith("leader", StringComparison.Ordinal);
+        TimeSpan delay = kind.EndsWith("never", StringComparison.Ordinal)
+            ? Timeout.InfiniteTimeSpan
+            : TimeSpan.FromSeconds(1);
+        SuspendableTimeProvider time = new();
+        ExitDelayTests.RealTerm term = new(new FakeTerm(token: 7, end: null));
+        FakeDaemon daemon = new() { IsSimulated = false };
+        await using LeaderElection election =
+            new("billing", new() { ExitDelay = delay }, time, (_, _, _) => term) { Observes = false };
+        await using QuorumMonitor monitor = new(
+            new() { Assurance = QuorumAssurance.None, MaxStaleness = TimeSpan.FromHours(1), ExitDelay = delay },
+            time,
+            daemon.ConnectAsync);
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource<PeriodWork> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource end = new();
+        monitor.Start();
+        await SayAsync(true);
+        Task call = leads
+            ? election.RunWhileLeaderAsync((_, _) => HangAsync(), new() { Grace = Grace }, stop.Token)
+            : monitor.RunWhileQuorateAsync(_ => HangAsync(), new() { Grace = Grace }, stop.Token);
+        PeriodWork work = await started.Task;
+        foreach (string step in story.Split(' '))
+        {
+            await (step switch
+            {
+                "lose" => leads ? Task.Run(term.Fake.Lose) : SayAsync(false),
+                "regain" => SayAsync(true),
+                "cancel" => stop.CancelAsync(),
+                "dispose" => (leads ? election.DisposeAsync() : monitor.DisposeAsync()).AsTask(),
+                "overdue" => PassGraceAsync(time, call),
+                "end" => Task.WhenAll(Task.Run(end.SetResult), work.Ended),
+                _ => Task.Run(() => PassExitDelay(time)),
+            });
+        }
+
+        Task HangAsync()
+        {
+            started.SetResult(PeriodWork.Current!);
+            return end.Task;
+        }
+
+        Task SayAsync(bool isQuorate)
+        {
+            daemon.Say(isQuorate, new RingId(new NodeId(1), 0xd), NodeList.Create([new(1), new(2), new(3)]));
+            return Wait.UntilAsync(() => monitor.Current.IsQuorate == isQuorate, "the monitor's state");
+        }
+    }
+
+    private static async Task PassGraceAsync(SuspendableTimeProvider time, Task call)
+    {
+        await Wait.UntilAsync(() => time.IsArmed(Grace, Grace), "the grace");
+        time.Advance(Grace);
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.That(call.Exception?.InnerException, Is.InstanceOf<TimeoutException>());
+    }
+
+    // The library can be late by one interval at the loss, and by another one at the end of the delay.
+    private static void PassExitDelay(SuspendableTimeProvider time)
+    {
+        for (TimeSpan passed = default; passed < TimeSpan.FromSeconds(1) + (2 * Interval); passed += Interval)
+        {
+            time.Advance(Interval);
+        }
+    }
+}
