@@ -22,6 +22,11 @@ public sealed record RunWhileQuorateOptions
     /// then ends the process after <see cref="QuorumMonitorOptions.ExitDelay"/>.
     /// </para>
     /// <para>
+    /// If you leave this property unset, the work gets up to 30 s while this node is quorate and no lease of strict work
+    /// is ending, as when you cancel the call. A value that you set applies in that case too. When a .NET host stops
+    /// a background service, the work has the host's <c>ShutdownTimeout</c> instead.
+    /// </para>
+    /// <para>
     /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an
     /// upper limit and cannot be infinite. On three nodes with corosync's default timeouts, it must be shorter than
     /// 1.9 s.
@@ -76,8 +81,10 @@ public sealed record RunWhileQuorateOptions
     /// </remarks>
     public bool Strict { get; init; }
 
+    internal bool HasDefaultGrace => _grace.Given is null;
+
     // Whether the grace depends on the cluster's timeouts.
-    internal bool FitsGrace => Strict && _grace.Given is null;
+    internal bool FitsGrace => Strict && HasDefaultGrace;
 
     // minRemaining: what the lease has left just before it is renewed; null if that is not known.
     internal TimeSpan GraceFor(TimeSpan? minRemaining) => FitsGrace ? DefaultGrace.For(minRemaining, Grace) : Grace;

@@ -10,12 +10,14 @@ internal sealed class GraceTimer : IDisposable
     // may have no thread yet.
     private const int OrdinaryBacklog = 16;
 
-    // How often to check again while the grace is extended, for a debugger or because the work had to wait for the
-    // thread pool.
+    // How often to check again while the grace is extended: for a debugger, or because nobody else may act.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     // A pool that makes work wait for longer is not merely busy.
     private static readonly TimeSpan StarvationThreshold = TimeSpan.FromMilliseconds(100);
+
+    // What work with a default grace gets while nobody else may act. It is a .NET host's default ShutdownTimeout.
+    private static readonly TimeSpan PlannedGrace = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _over = new();
     private readonly PeriodWork _work;
@@ -28,6 +30,8 @@ internal sealed class GraceTimer : IDisposable
 
     // Noted when the grace ends. A moment later, the callers of other overdue work can have filled the queue.
     private volatile bool _hadBacklog;
+
+    private volatile bool _wasExtended;
 
     public GraceTimer(PeriodWork work, IActingPeriod period)
     {
@@ -57,12 +61,18 @@ internal sealed class GraceTimer : IDisposable
 
     private Moment ServedAt => _served.IsCompletedSuccessfully ? _served.Result : _work.Time.Now();
 
+    private TimeSpan GraceWhileAlone => _work.HasDefaultGrace ? PlannedGrace : _work.Grace;
+
     public TimeoutException CreateException()
     {
+        // A loss can cut the longer grace short.
+        TimeSpan had = _wasExtended && _work.HasDefaultGrace
+            ? TimeSpan.FromSeconds(Math.Floor((_work.Time.Now() - _began).TotalSeconds * 10) / 10)
+            : _work.Grace;
         TimeSpan waited = ServedAt - _began;
         bool isStarved = (waited > _work.Grace / 2 && waited > StarvationThreshold) || _hadBacklog;
         return new TimeoutException(
-            $"The work still runs {Durations.FormatExact(_work.Grace)} after {_period.Name} ended or it was cancelled. "
+            $"The work still runs {Durations.FormatExact(had)} after {_period.Name} ended or it was cancelled. "
             + (isStarved && MonitorClock.IsReal(_work.Time)
                 ? "The thread pool is starved, so the work may have had no thread on which to end. Find the code "
                 + "that blocks threads of the pool."
@@ -93,11 +103,13 @@ internal sealed class GraceTimer : IDisposable
         // Work cannot end while it stands at a breakpoint. A test, however, may wait for just this exception.
         bool isDebugged = _work.IsDebugged() && !_period.IsSimulated;
 
-        // While nobody else may act, as at a planned stop, the time in the pool's queue does not count.
-        bool hasWaitedForPool = !_work.ServiceStopping.IsCancellationRequested
-            && MonitorClock.IsReal(_work.Time) && now - ServedAt < _work.Grace;
-        if (isDebugged || (hasWaitedForPool && !_work.RenewOrExpireAndCheckEnding(_period)))
+        // While nobody else may act, as at a planned stop, the time in the pool's queue does not count. If a host stops
+        // the work's service, the host waits instead, for its own ShutdownTimeout.
+        Moment since = MonitorClock.IsReal(_work.Time) ? ServedAt : _began;
+        bool hasTimeIfAlone = !_work.ServiceStopping.IsCancellationRequested && now - since < GraceWhileAlone;
+        if (isDebugged || (hasTimeIfAlone && !_work.RenewOrExpireAndCheckEnding(_period)))
         {
+            _wasExtended = true;
             _timer?.SetTo(now + Interval);
         }
         else if (ExpiryThread.IsCurrent)

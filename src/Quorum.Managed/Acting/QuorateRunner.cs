@@ -42,6 +42,7 @@ internal sealed class QuorateRunner(
                     Owner = monitor,
                     Monitor = options.Strict ? null : monitor,
                     ExitDelay = ExitDelay,
+                    HasDefaultGrace = options.HasDefaultGrace,
                     DefaultGraceFor = options.FitsGrace ? options.GraceFor : null,
                 };
                 WorkOutcome outcome = await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false);

@@ -56,7 +56,8 @@ internal sealed partial class Checker
         Stint[] stints =
             [.. process.Jobs.Where(static job => job.Leads).Select(static job => job.Last).OfType<Stint>()];
         Moment ended = stints.Aggregate(
-            began, static (latest, stint) => Moment.Later(stint.EndedAt ?? stint.ToldAt + stint.Job.MostGrace, latest));
+            began,
+            static (latest, stint) => Moment.Later(stint.EndedAt ?? stint.ToldAt + stint.Job.PlannedGrace, latest));
         Require(
             Array.TrueForAll(stints, static stint => stint.EndedAt is not null)
                 || Array.Exists(

@@ -301,7 +301,7 @@ internal sealed partial class Checker
         if (process is not HostedProcess)
         {
             // While nobody else may act, the grace begins when the pool has a thread for the work.
-            Moment planned = process.WellSince + WithDrift(stint.Job.MostGrace) + Slack;
+            Moment planned = Moment.Later(process.WellSince, told) + WithDrift(stint.Job.PlannedGrace) + Slack;
             Require(
                 Now < Moment.Later(overdue, Moment.Earlier(LastingLossOf(stint)?.At + Slack, planned))
                     || stint.HasCallEnded,

@@ -95,6 +95,9 @@ internal sealed class Job
 
     public TimeSpan MostGrace { get; }
 
+    // While nobody else may act, a default grace is longer.
+    public TimeSpan PlannedGrace => LeaderOptions is { Grace: null } ? TimeSpan.FromSeconds(30) : MostGrace;
+
     // The present or last run of the work.
     public Stint? Last { get; private set; }
 
