@@ -56,8 +56,9 @@ public interface ILeaderElection
     /// cancelling it yourself.
     /// </para>
     /// <para>
-    /// No event is raised when the error changes. So a program without a .NET host should read this property
-    /// periodically, for example from a timer.
+    /// No event is raised when the error changes. A .NET host logs it. Without a host, a
+    /// <see cref="LeaderElection"/> writes each new lasting error to standard error, unless you have set
+    /// <see cref="LeaderElectionOptions.UnobservedError"/>. In that case, read this property from a timer.
     /// </para>
     /// </remarks>
     Exception? Error { get; }

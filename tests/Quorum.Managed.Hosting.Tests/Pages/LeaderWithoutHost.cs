@@ -15,13 +15,6 @@ internal static class LeaderWithoutHost
             stop.Cancel();
         });
         await using LeaderElection election = new("billing", new() { LeaseDuration = TimeSpan.FromSeconds(15) });
-        using Timer log = new(_ =>
-        {
-            if (election.Error is { } error)
-            {
-                Console.Error.WriteLine(error.Message);
-            }
-        }, null, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10));
         try
         {
             await election.RunWhileLeaderAsync(work, cancellationToken: stop.Token);
