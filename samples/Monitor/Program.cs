@@ -2,7 +2,6 @@ using Quorum.Managed;
 
 await using QuorumMonitor monitor = new();
 monitor.Changed += (_, now) => Console.WriteLine(now);
-monitor.Start();
 
 // The work is cancelled when quorum is lost or unknown, and started again when quorum is back.
 await monitor.RunWhileQuorateAsync(async token =>

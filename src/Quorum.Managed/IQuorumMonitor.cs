@@ -11,8 +11,8 @@ namespace Quorum.Managed;
 /// The code that creates the monitor also starts and disposes it, so this interface has no methods for that.
 /// </para>
 /// <para>
-/// A monitor that a .NET host creates starts with the host, or earlier if you call one of its asynchronous methods. If
-/// you create a <see cref="QuorumMonitor"/> yourself, you must call <see cref="QuorumMonitor.Start"/>.
+/// A <see cref="QuorumMonitor"/> starts when you call one of the asynchronous methods of this interface, or
+/// <see cref="QuorumMonitor.Start"/>. A monitor that a .NET host creates also starts with the host.
 /// </para>
 /// </remarks>
 public interface IQuorumMonitor
@@ -70,10 +70,6 @@ public interface IQuorumMonitor
     /// quorum was lost and has come back meanwhile, the reader first gets the snapshot of the last loss.
     /// </returns>
     /// <exception cref="OperationCanceledException">The enumeration was cancelled.</exception>
-    /// <remarks>
-    /// If you created a <see cref="QuorumMonitor"/> yourself, it reports no changes until you call
-    /// <see cref="QuorumMonitor.Start"/>.
-    /// </remarks>
     IAsyncEnumerable<QuorumSnapshot> WatchAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Waits until this node is quorate.</summary>
@@ -81,10 +77,7 @@ public interface IQuorumMonitor
     /// <returns>A snapshot whose state is <see cref="QuorumState.Quorate"/>.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The monitor was disposed before this node was quorate.</exception>
-    /// <remarks>
-    /// The wait has no timeout. If you created a <see cref="QuorumMonitor"/> yourself, call
-    /// <see cref="QuorumMonitor.Start"/>, or this method waits forever.
-    /// </remarks>
+    /// <remarks>The wait has no timeout.</remarks>
     Task<QuorumSnapshot> WaitForQuorumAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -102,9 +95,7 @@ public interface IQuorumMonitor
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="step"/> is negative.</exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     /// <remarks>
-    /// On a healthy cluster, the method returns immediately. While this node has no lease, it keeps waiting. If you
-    /// created a <see cref="QuorumMonitor"/> yourself, it gets no lease until you call
-    /// <see cref="QuorumMonitor.Start"/>.
+    /// On a healthy cluster, the method returns immediately. While this node has no lease, it keeps waiting.
     /// </remarks>
     Task WaitForLeaseAsync(TimeSpan step, CancellationToken quorumLost) =>
         StepTime.WaitForLeaseAsync(this, step, quorumLost);
@@ -125,8 +116,7 @@ public interface IQuorumMonitor
     /// cancelled the work and <see cref="RunWhileQuorateOptions.Restart"/> is off.
     /// </returns>
     /// <remarks>
-    /// If you created a <see cref="QuorumMonitor"/> yourself, call <see cref="QuorumMonitor.Start"/>, or this method
-    /// waits forever. For the exceptions and further details, see <see cref="QuorumMonitor.RunWhileQuorateAsync"/>.
+    /// For the exceptions and further details, see <see cref="QuorumMonitor.RunWhileQuorateAsync"/>.
     /// </remarks>
     Task<bool> RunWhileQuorateAsync(
         Func<CancellationToken, Task> work,
