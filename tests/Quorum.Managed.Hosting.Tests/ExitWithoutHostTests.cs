@@ -72,7 +72,7 @@ public sealed class ExitWithoutHostTests
                 "lose" => leads ? Task.Run(term.Fake.Lose) : SayAsync(false),
                 "regain" => SayAsync(true),
                 "cancel" => stop.CancelAsync(),
-                "dispose" => (leads ? election.DisposeAsync() : monitor.DisposeAsync()).AsTask(),
+                "dispose" => leads ? election.DisposeAsync().AsTask() : monitor.DisposeAsync().AsTask(),
                 "overdue" => PassGraceAsync(time, call),
                 "end" => Task.WhenAll(Task.Run(end.SetResult), work.Ended),
                 _ => Task.Run(() => PassExitDelay(time)),

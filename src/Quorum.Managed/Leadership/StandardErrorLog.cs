@@ -1,3 +1,5 @@
+using Quorum.Managed.Ipc;
+
 namespace Quorum.Managed;
 
 // Writes an election's lasting errors and unobserved exceptions to standard error, if the user has given no handler.

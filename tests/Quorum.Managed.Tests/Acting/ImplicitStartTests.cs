@@ -7,7 +7,8 @@ public sealed class ImplicitStartTests : MonitorFixture
     [Test]
     public async Task Call_that_waits_starts_the_monitor([Values("run", "quorum", "lease", "watch")] string call)
     {
-        await using QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.Leased }, Time, Daemon.ConnectAsync);
+        await using QuorumMonitor monitor =
+            new(new() { Assurance = QuorumAssurance.Leased }, Time, Daemon.ConnectAsync);
         using CancellationTokenSource stop = new();
 
         _ = call switch

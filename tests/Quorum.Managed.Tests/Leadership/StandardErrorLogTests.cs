@@ -34,7 +34,8 @@ public sealed class StandardErrorLogTests
 
         await Wait.ForAsync(log.FlushAsync());
         Assert.That(
-            lines, Is.EqualTo(expected.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(text => Prefix + text)));
+            lines,
+            Is.EqualTo(expected.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(text => Prefix + text)));
     }
 
     [Test]
