@@ -269,7 +269,8 @@ internal sealed class QuorumMonitorSettingsValidator(IEnumerable<SettingsSection
             return ValidateOptionsResult.Fail("InquorateHealth must be Degraded or Unhealthy.");
         }
 
-        return SettingsSection.Validate<QuorumMonitorSettings>(sections, name, () => options.ToOptions(null).Validate());
+        return SettingsSection.Validate<QuorumMonitorSettings>(
+            sections, name, () => options.ToOptions(null).Validate());
     }
 }
 

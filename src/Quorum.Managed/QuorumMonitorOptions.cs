@@ -217,14 +217,14 @@ public sealed record QuorumMonitorOptions
     /// <summary>
     /// How long the library waits before it ends the process with exit code 1, if the work of
     /// <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has outlived its grace period and runs without quorum. Defaults
-    /// to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>, with which the work can keep
-    /// running while another node takes over.
+    /// to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>, with which the work can
+    /// keep running while another node takes over.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// With <see cref="RunWhileQuorateOptions.Strict"/>, the delay begins when the work's lease is lost or about to end,
-    /// or when you dispose the monitor. For other work, the delay runs only while the monitor is running and does not
-    /// report <see cref="QuorumState.Quorate"/>. It begins again with each loss of quorum.
+    /// With <see cref="RunWhileQuorateOptions.Strict"/>, the delay begins when the work's lease is lost or about to
+    /// end, or when you dispose the monitor. For other work, the delay runs only while the monitor is running and does
+    /// not report <see cref="QuorumState.Quorate"/>. It begins again with each loss of quorum.
     /// </para>
     /// <para>
     /// The process is not ended if the work stops during this delay, while a debugger is attached, or if the monitor

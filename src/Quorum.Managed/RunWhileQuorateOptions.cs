@@ -22,9 +22,9 @@ public sealed record RunWhileQuorateOptions
     /// then ends the process after <see cref="QuorumMonitorOptions.ExitDelay"/>.
     /// </para>
     /// <para>
-    /// If you leave this property unset, the work gets up to 30 s while this node is quorate and no lease of strict work
-    /// is ending, as when you cancel the call. A value that you set applies in that case too. When a .NET host stops
-    /// a background service, the work has the host's <c>ShutdownTimeout</c> instead.
+    /// If you leave this property unset, the work gets up to 30 s while this node is quorate and no lease of strict
+    /// work is ending, as when you cancel the call. A value that you set applies in that case too. When a .NET host
+    /// stops a background service, the work has the host's <c>ShutdownTimeout</c> instead.
     /// </para>
     /// <para>
     /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an

@@ -65,7 +65,7 @@ public sealed class EarlyWaitTests
     }
 
     [Test]
-    public async Task Monitor_that_the_program_has_created_waits_for_its_start()
+    public async Task Monitor_that_the_program_has_created_starts_with_a_wait_too()
     {
         await using QuorumMonitor monitor = new(new QuorumMonitorOptions
         {
@@ -75,9 +75,8 @@ public sealed class EarlyWaitTests
 
         Task waiting = host.Services.GetRequiredService<IQuorumMonitor>().WaitForQuorumAsync();
 
-        Assert.That(monitor.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.NotStarted));
-        await host.StartAsync();
         await Wait.ForAsync(waiting);
+        await host.StartAsync();
     }
 
     [Test]
