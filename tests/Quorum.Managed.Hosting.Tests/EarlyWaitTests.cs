@@ -69,6 +69,7 @@ public sealed class EarlyWaitTests
     {
         await using QuorumMonitor monitor = new(new QuorumMonitorOptions
         {
+            Assurance = QuorumAssurance.Leased,
             Connection = new QuorumConnectionOptions { Endpoint = QuorumEndpoint.Parse(_nodes[1].Endpoint) },
         });
         using IHost host = Build(services => services.AddSingleton(monitor));

@@ -99,6 +99,7 @@ public sealed class ExitReasonTests : HostFixture
         Time.Advance(Grace);
         await Wait.ForAsync(job.IsOverdue.Task);
         job.Election.Follow();
+        Time.Advance(Interval);
 
         job.MayHear.SetResult();
         await Wait.ForAsync(stopping);

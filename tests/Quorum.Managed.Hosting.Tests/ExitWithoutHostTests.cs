@@ -5,8 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>
-/// Programs without a host whose work hangs, and that ignore the TimeoutException. Each moves its own clock, and then
-/// returns 0 from Main. So the exit code is 1 only if the library has begun to end the process by then.
+/// Programs without a host whose work hangs, and that ignore the TimeoutException. Each moves its own clock, and no
+/// further. It then stays, or returns 0 from Main, which an exit that the library has begun must turn into 1.
 /// </summary>
 [Parallelizable(ParallelScope.Children)]
 public sealed class ExitWithoutHostTests
@@ -16,20 +16,20 @@ public sealed class ExitWithoutHostTests
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(0.7);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    [TestCase("leader", "lose overdue wait", 1)]
+    [TestCase("leader", "lose overdue wait stay", 1)]
     [TestCase("leader", "lose overdue", 0)]
     [TestCase("leader", "lose overdue end wait", 0)]
     [TestCase("leader", "cancel overdue wait", 0)]
-    [TestCase("leader", "cancel overdue wait lose wait", 1)]
+    [TestCase("leader", "cancel overdue wait lose wait stay", 1)]
     [TestCase("leader", "cancel overdue dispose wait", 0)]
-    [TestCase("leader", "cancel overdue dispose lose wait", 1)]
+    [TestCase("leader", "cancel overdue dispose lose wait stay", 1)]
     [TestCase("leader-never", "lose overdue wait", 0)]
-    [TestCase("monitor", "lose overdue wait", 1)]
+    [TestCase("monitor", "lose overdue wait stay", 1)]
     [TestCase("monitor", "lose regain overdue wait", 0)]
     [TestCase("monitor", "lose overdue regain wait", 0)]
-    [TestCase("monitor", "lose regain overdue wait lose wait", 1)]
+    [TestCase("monitor", "lose regain overdue wait lose wait stay", 1)]
     [TestCase("monitor", "cancel overdue wait", 0)]
-    [TestCase("monitor", "cancel overdue wait lose wait", 1)]
+    [TestCase("monitor", "cancel overdue wait lose wait stay", 1)]
     [TestCase("monitor", "dispose overdue wait", 0)]
     [TestCase("monitor-never", "lose overdue wait", 0)]
     public async Task Process_is_ended_only_if_overdue_work_may_act_beside_another(string kind, string story, int code)
@@ -38,6 +38,22 @@ public sealed class ExitWithoutHostTests
             ["dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story], [], keepOutput: true);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
+    }
+
+    [Test]
+    public async Task Main_that_returns_0_while_the_library_ends_the_process_gives_1()
+    {
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", typeof(HungHost).Assembly.Location, Argument], [], keepOutput: true);
+        CommandResult end = await program.WaitAsync(Wait.Bound);
+        Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
+    }
+
+    // The program's side. Standard error blocks, so that Main returns first.
+    internal static void BeginExit()
+    {
+        Console.SetError(new BlockedWriter());
+        FailureExit.Force("The work hangs.");
     }
 
     // The program's side.
@@ -70,6 +86,7 @@ public sealed class ExitWithoutHostTests
             await (step switch
             {
                 "lose" => leads ? Task.Run(term.Fake.Lose) : SayAsync(false),
+                "stay" => Task.Delay(Timeout.Infinite, CancellationToken.None),
                 "regain" => SayAsync(true),
                 "cancel" => stop.CancelAsync(),
                 "dispose" => leads ? election.DisposeAsync().AsTask() : monitor.DisposeAsync().AsTask(),
@@ -107,5 +124,10 @@ public sealed class ExitWithoutHostTests
         {
             time.Advance(Interval);
         }
+    }
+
+    private sealed class BlockedWriter : StringWriter
+    {
+        public override void WriteLine(string? value) => new TaskCompletionSource().Task.Wait();
     }
 }

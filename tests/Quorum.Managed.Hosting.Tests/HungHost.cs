@@ -57,6 +57,12 @@ internal static class HungHost
             return 0;
         }
 
+        if (args is [ExitWithoutHostTests.Argument])
+        {
+            ExitWithoutHostTests.BeginExit();
+            return 0;
+        }
+
         if (args is [ExitWithoutHostTests.Argument, var kind, var story])
         {
             await ExitWithoutHostTests.PlayAsync(kind, story);
