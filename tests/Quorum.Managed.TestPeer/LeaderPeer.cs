@@ -52,7 +52,18 @@ internal static class LeaderPeer
             PosixSignalRegistration.Create((PosixSignal)ChildSignal, static _ => Starve());
         await using LeaderElection leader = new(
             election,
-            new() { Source = LeaderSource.Election, Value = name, LeaseDuration = leaseDuration },
+            new()
+            {
+                Source = LeaderSource.Election,
+                Value = name,
+                LeaseDuration = leaseDuration,
+
+                // The test starves the pool, and judges what the work writes afterwards.
+                ExitDelay = Timeout.InfiniteTimeSpan,
+
+                // The test takes any line on standard error for a failure, but causes losses on purpose.
+                UnobservedError = static _ => { },
+            },
             clockError == 0 ? null : new WrongClock(TimeSpan.FromSeconds(clockError)));
         await using Stream file = Console.OpenStandardOutput();
         Leadership? last = null;

@@ -36,7 +36,7 @@ internal static class LossMeasure
     // The child process. It prints a line when all work runs, and then the milliseconds that the cancellations took.
     public static async Task LeadAsync(int calls)
     {
-        await using LeaderElection election = new("benchmark-loss");
+        await using LeaderElection election = new("benchmark-loss", new() { ExitDelay = Timeout.InfiniteTimeSpan });
         long[] cancelledAt = new long[calls];
         int started = 0;
         await Task.WhenAll(Enumerable.Range(0, calls).Select(

@@ -30,7 +30,15 @@ internal sealed class Actors : IAsyncDisposable
         _elections =
         [
             .. endpoints.Select(endpoint => new LeaderElection(
-                _name, new() { Connection = PatientOptions.At(endpoint), Source = LeaderSource.Election })),
+                _name,
+                new()
+                {
+                    Connection = PatientOptions.At(endpoint),
+                    Source = LeaderSource.Election,
+
+                    // On a busy machine, late work must fail its test, and not end the runner.
+                    ExitDelay = Timeout.InfiniteTimeSpan,
+                })),
         ];
         foreach (QuorumMonitor monitor in _monitors)
         {
