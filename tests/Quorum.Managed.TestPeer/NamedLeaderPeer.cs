@@ -14,7 +14,13 @@ internal static class NamedLeaderPeer
     public static async Task<int> RunAsync(string name, string slowness)
     {
         await using LeaderElection election = new(
-            name, new() { Value = Environment.MachineName, UnobservedError = e => Say($"error {e}") });
+            name,
+            new()
+            {
+                Source = LeaderSource.Pacemaker,
+                Value = Environment.MachineName,
+                UnobservedError = e => Say($"error {e}"),
+            });
         election.Changed += (_, leader) => Say($"leader {leader?.NodeName ?? "-"} {leader?.Value}");
         await election.RunWhileLeaderAsync(
             async (term, lost) =>

@@ -1,44 +1,28 @@
 namespace Quorum.Managed;
 
-// LeaderSource.Automatic: Pacemaker chooses the leader if it runs, and otherwise the processes elect one. Once this
-// process has seen Pacemaker it never elects again, because a restart of Pacemaker could otherwise cause a second
-// leader.
-internal sealed class AutomaticSource(
-    string name, ILeaderSource pacemaker, ILeaderSource election, IPacemakerPresence presence, TimeProvider time)
-    : ILeaderSource
+// LeaderSource.Automatic without a LeaseDuration: the processes elect a leader, but not while they find Pacemaker. It
+// never follows Pacemaker, because a process that starts while Pacemaker is stopped would elect a second leader. Nor
+// does it elect beside Pacemaker, because that would ignore the node that a leader resource has chosen.
+internal sealed class AutomaticSource(ILeaderSource election, PacemakerPresence pacemaker) : ILeaderSource
 {
-    private bool _isPacemakers;
-    private bool _hasWarned;
-
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
-        _isPacemakers = _isPacemakers
-            || await presence.DecidesAsync(candidacy.Reports.Fails, cancellationToken).ConfigureAwait(false);
-        if (!_isPacemakers)
+        await pacemaker.LookAsync(candidacy.Reports.Fails, cancellationToken).ConfigureAwait(false);
+        while (true)
         {
             using CancellationTokenSource stop =
-                CancellationTokenSource.CreateLinkedTokenSource(presence.Appeared, cancellationToken);
+                CancellationTokenSource.CreateLinkedTokenSource(pacemaker.Appeared, cancellationToken);
             try
             {
+                // If Pacemaker has appeared already, this call only leaves the candidates' group.
                 return await election.LeadAsync(candidacy, stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // Pacemaker has appeared. Writes of an elected leader that has just been killed may be under way.
-                await Task.Delay(ElectionRule.MaxRemaining, time, cancellationToken).ConfigureAwait(false);
-                _isPacemakers = true;
+                candidacy.Reports.Waits(null);
             }
-        }
 
-        if (!_hasWarned)
-        {
-            _hasWarned = true;
-            candidacy.Reports.Warns(
-                $"Pacemaker was found, so it chooses the leader of '{name}'. If you want that, it is safer to set "
-                + "Source to Pacemaker (quorum exec: --leader-source pacemaker). Otherwise a process that starts while "
-                + "Pacemaker is stopped can elect a second leader.");
+            await pacemaker.WaitUntilGoneAsync(candidacy.Reports.Fails, cancellationToken).ConfigureAwait(false);
         }
-
-        return await pacemaker.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false);
     }
 }

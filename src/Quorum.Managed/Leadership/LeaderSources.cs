@@ -18,12 +18,7 @@ internal static class LeaderSources
                 return new ElectionSource(name, options, connector, time);
             default:
                 PacemakerPresence presence = new(name, options, connector, time);
-                return new AutomaticSource(
-                    name,
-                    new PacemakerSource(name, options, connector, time),
-                    new ElectionSource(name, options, connector, time, presence),
-                    presence,
-                    time);
+                return new AutomaticSource(new ElectionSource(name, options, connector, time, presence), presence);
         }
     }
 

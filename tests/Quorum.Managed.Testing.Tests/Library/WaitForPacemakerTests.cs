@@ -4,12 +4,11 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
-// What a candidate with LeaderSource.Automatic does and says while Pacemaker gives it no term.
+// What a candidate with LeaderSource.Pacemaker does and says while Pacemaker gives it no term.
 [Category(Lane.Slow)]
 public sealed class WaitForPacemakerTests : SimulatorFixture
 {
     private const string Controllers = "crmd\0";
-    private const string TwoNode = "quorum.two_node";
 
     private static readonly CmapValue Chosen = CmapValue.Of("version=1 token=7 since=1");
 
@@ -22,21 +21,10 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
     private string Key => ElectionGroups.NamedByPacemaker(Name);
 
     [Test]
-    public async Task Candidate_elects_after_a_reload_has_removed_two_node()
+    public async Task Candidate_does_not_elect_while_Pacemaker_is_stopped_and_says_why()
     {
-        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
         Task<ILeaderTerm> leading = LeadAsync();
-        await SaysAsync("has 3 nodes, and 'two_node: 1' is left over");
-        Nodes[1].SetKey(TwoNode, null);
-        Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Election));
-    }
-
-    [Test]
-    public async Task Candidate_that_has_seen_Pacemaker_does_not_elect_after_that_reload_and_says_why()
-    {
-        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
-        Task<ILeaderTerm> leading = LeadAsync();
-        await SaysAsync("two_node");
+        await SaysAsync("Start Pacemaker");
         await using (await JoinAsync(2, Controllers))
         {
             await SaysAsync("whether a resource ocf:quorum:leader of this name exists");
@@ -45,11 +33,9 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
             {
                 await PassUntilAsync(() => Reason is null, "no reason while another process leads");
             }
-
-            Nodes[1].SetKey(TwoNode, null);
         }
 
-        await SaysAsync("for good, restart this process");
+        await SaysAsync("Start Pacemaker");
         Assert.That(Failure, Is.Null, "an error would change the exit code of exec --timeout");
         Nodes[1].SetKey(Key, Chosen);
         Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Pacemaker));
@@ -95,11 +81,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
     }
 
     [Test]
-    public Task Candidate_that_waits_for_Pacemaker_to_start_makes_no_new_connection()
-    {
-        Nodes[1].SetKey(TwoNode, CmapValue.Of((byte)1));
-        return AssertNoNewConnectionAsync();
-    }
+    public Task Candidate_that_waits_for_Pacemaker_to_start_makes_no_new_connection() => AssertNoNewConnectionAsync();
 
     [TestCase(1u, false)]
     [TestCase(2u, false)]
@@ -137,7 +119,8 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
     private Task<ILeaderTerm> LeadAsync(CancellationToken stop = default)
     {
         Candidacy candidacy = new(0, null, _reports = new());
-        return LeaderSources.Create(Name, OptionsAt(1), ConnectorAt(1), Time).LeadAsync(candidacy, stop);
+        LeaderElectionOptions options = OptionsAt(1) with { Source = LeaderSource.Pacemaker };
+        return LeaderSources.Create(Name, options, ConnectorAt(1), Time).LeadAsync(candidacy, stop);
     }
 
     private Task SaysAsync(string text) =>

@@ -25,7 +25,7 @@ internal sealed class ClaimObstacle(
             if (pacemaker is not null
                 && await pacemaker.HasAppearedAsync(group, cancellationToken).ConfigureAwait(false))
             {
-                return ElectionLease.Refuse($"Pacemaker runs now, and will choose the leader of '{name}'");
+                return ElectionLease.Refuse(ElectionReasons.PacemakerAppeared);
             }
 
             leaders = await group
@@ -37,10 +37,14 @@ internal sealed class ClaimObstacle(
         }
 
         NodeList ring = readRing();
-        return leaders.FirstOrDefault(member => ring.Contains(member.NodeId)) is { ProcessId: not 0 } leader
-            ? ElectionLease.Refuse(
-                $"Pacemaker has chosen the leader of '{name}', on node {leader.NodeId}, and this process would elect "
-                + "one. Give all processes the same LeaderElectionOptions.Source (--leader-source)")
-            : null;
+        if (leaders.FirstOrDefault(member => ring.Contains(member.NodeId)) is not { ProcessId: not 0 } leader)
+        {
+            return null;
+        }
+
+        pacemaker?.NoteLeader();
+        return ElectionLease.Refuse(
+            $"Pacemaker has chosen the leader of '{name}', on node {leader.NodeId}, and this process would elect one. "
+            + "Give all processes the same LeaderElectionOptions.Source (--leader-source)");
     }
 }

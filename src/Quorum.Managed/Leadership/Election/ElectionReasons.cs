@@ -11,9 +11,12 @@ internal static class ElectionReasons
 
     public const string LowToken = "an earlier leader had a higher fencing token. The next term gets a higher one";
 
-    public const string PacemakerAppeared =
-        "Pacemaker has started, and chooses the leader from now on. To keep electing beside it, set the leader source "
-        + "to election";
+    public const string ChooseSource =
+        "Say in all processes who chooses the leader. To follow a resource ocf:quorum:leader, set Source to Pacemaker "
+        + "(quorum exec: --leader-source pacemaker). To elect beside Pacemaker, set Source to Election (quorum exec: "
+        + "--leader-source election)";
+
+    public const string PacemakerAppeared = "Pacemaker has started. " + ChooseSource;
 
     public const string Joining = "this process has not joined the other candidates yet";
 

@@ -1,7 +1,7 @@
 namespace Quorum.Managed;
 
 // Finds out why no process leads while a candidate waits for Pacemaker's choice. It only explains, and decides nothing.
-internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupLookup groups, IElectionReports reports)
+internal sealed class Vacancy(string name, GroupLookup groups, IElectionReports reports)
 {
     private const string NotChosen = "Pacemaker has not chosen this node";
 
@@ -11,21 +11,14 @@ internal sealed class Vacancy(string name, LeaderElectionOptions options, GroupL
     // Why no process leads; null if one does, or may be about to.
     private string? _reason;
 
-    private string NoPacemaker => options.Source == LeaderSource.Pacemaker
-        ? $"Pacemaker has to choose the leader of '{name}', and does not run on any node that this one reaches. Start "
-            + "Pacemaker, or reconnect this node"
-        : $"Pacemaker has to choose the leader of '{name}', because this process has seen it, but no longer runs on "
-            + "any node that this one reaches. Start Pacemaker. If it is gone from all nodes for good, restart this "
-            + "process, which can then elect";
+    private string NoPacemaker =>
+        $"Pacemaker has to choose the leader of '{name}', and does not run on any node that this one reaches. Start "
+        + "Pacemaker, or reconnect this node";
 
     private string NoProcess =>
         $"Pacemaker runs and has to choose the leader of '{name}', but no process leads on the nodes that this one "
         + "reaches. See in 'crm_mon -1r' whether a resource ocf:quorum:leader of this name exists and is started, and "
-        + "run this program on its node"
-        + (options.Source == LeaderSource.Pacemaker
-            ? ""
-            : ". If you want no such resource, restart all candidates with Source set to Election (quorum exec: "
-                + "--leader-source election)");
+        + "run this program on its node";
 
     public async Task LookAndReportAsync(CancellationToken cancellationToken)
     {
