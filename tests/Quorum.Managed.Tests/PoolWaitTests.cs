@@ -43,7 +43,7 @@ public sealed partial class PoolWaitTests
         "LeaderBoard.ConnectAndReadAsync: CancellationTokenSource.CancelAsync",
         "LeaderKeyFollower.DisposeAsync: CancellationTokenSource.CancelAsync",
         "MonitorSession.RunAsync: CancellationTokenSource.CancelAsync",
-        "PacemakerPresence.HasAppearedAsync: CancellationTokenSource.CancelAsync",
+        "PacemakerPresence.NoteAsync: CancellationTokenSource.CancelAsync",
         "PacemakerSource.WaitForQuorumAsync: CancellationTokenSource.CancelAsync",
         "PacemakerTerm.EndAsync: CancellationTokenSource.CancelAsync",
 
