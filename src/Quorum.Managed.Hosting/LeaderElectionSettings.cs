@@ -21,8 +21,8 @@ public sealed class LeaderElectionSettings
     /// Defaults to <see cref="LeaderSource.Automatic"/>.
     /// </summary>
     /// <remarks>
-    /// If your cluster has Pacemaker, use <see cref="LeaderSource.Pacemaker"/>. With the default, a process that starts
-    /// while Pacemaker is stopped can elect a second leader. See also <see cref="LeaderElectionOptions.Source"/>.
+    /// With the default and no <see cref="LeaseDuration"/>, this process does not lead while it finds Pacemaker, and
+    /// the log asks you to choose. See also <see cref="LeaderElectionOptions.Source"/>.
     /// </remarks>
     public LeaderSource Source { get; set; }
 

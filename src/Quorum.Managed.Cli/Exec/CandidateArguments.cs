@@ -9,10 +9,8 @@ internal sealed class CandidateArguments
         "--leader-source",
         "With --leader: who chooses the leader. Use the same value on all nodes. With \"pacemaker\", Pacemaker "
         + "chooses. With \"election\", the exec processes elect the leader. The default is \"automatic\". It "
-        + "means \"election\" if you set --lease-duration. Without that option, it means \"pacemaker\" if Pacemaker is "
-        + "running or corosync.conf has \"two_node: 1\", and \"election\" otherwise. Warning: if the cluster has "
-        + "Pacemaker, use \"pacemaker\". While Pacemaker is stopped, \"automatic\" can elect a second leader if the "
-        + "first one is cut off.",
+        + "means \"election\", except that without --lease-duration, exec does not lead while it finds Pacemaker. It "
+        + "then waits, and asks you to set this option.",
         ("automatic", LeaderSource.Automatic),
         ("pacemaker", LeaderSource.Pacemaker),
         ("election", LeaderSource.Election));

@@ -180,12 +180,9 @@ public abstract class ExecFixture
     private protected static void RequireRoot(string why) => Requirement.Check(
         Environment.IsPrivilegedProcess ? Rights.WhyNoOtherUser : "needs root " + why, Assert.Ignore, Assert.Fail);
 
-    // As on a cluster of two nodes whose Pacemaker names this one. Null: it names it no more.
-    private protected void Name(string election, string? key = "version=1 token=7 since=1")
-    {
-        Simulator.SetKey("quorum.two_node", CmapValue.Of((byte)1));
+    // Pacemaker names this node, for an exec with --leader-source pacemaker. Null: it names it no more.
+    private protected void Name(string election, string? key = "version=1 token=7 since=1") =>
         Simulator.SetKey("quorum_managed.leader." + election, key is null ? null : CmapValue.Of(key));
-    }
 
     // As a reload of corosync does. A lease is nearly as long.
     private protected void SetConsensus(TimeSpan timeout) =>

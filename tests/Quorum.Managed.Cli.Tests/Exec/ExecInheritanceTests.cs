@@ -109,7 +109,7 @@ public sealed class ExecInheritanceTests : ExecFixture
         string copy = Path.Combine(Folder, "bin");
         CommandResult copied = await RunAsync("cp", "-r", AppContext.BaseDirectory, copy);
         Assert.That(copied.ExitCode, Is.Zero, copied.Error);
-        string[] words = Words(leads ? ["--leader", "billing"] : [], "sh", "-c", "echo ran");
+        string[] words = Words(leads ? ["--leader=billing", "--leader-source=pacemaker"] : [], "sh", "-c", "echo ran");
         await using NodeProcess exec = Start([Path.Combine(copy, "quorum"), .. words[1..]]);
         await SaysAsync(exec, "still waiting");
         await PreparedAsync();

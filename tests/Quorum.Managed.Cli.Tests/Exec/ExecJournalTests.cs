@@ -35,7 +35,7 @@ public sealed class ExecJournalTests : ExecFixture
         [Values] bool leads, [Values] bool restarts)
     {
         Name("billing");
-        string[] leader = leads ? ["--leader", "billing"] : [];
+        string[] leader = leads ? ["--leader=billing", "--leader-source=pacemaker"] : [];
         CommandResult end = await RunAsync(Words(restarts ? [.. leader, "--restart"] : leader, "true"));
 
         // A busy machine can make exec wait.

@@ -147,7 +147,7 @@ public sealed class ExecKillRightTests : ExecFixture
     {
         Name(_name);
         await using NodeProcess exec = InContainer(
-            [.. WithoutKill, .. Alone("--leader", "exec " + AsOtherUser + Sleeps)]);
+            [.. WithoutKill, .. Alone("--leader", "exec " + AsOtherUser + Sleeps, "--leader-source=pacemaker")]);
         await StartedAsync(exec);
         Name(_name, key: null);
         await SaysAsync(exec, "exec waits until they have ended, because another node could act otherwise");
@@ -222,8 +222,8 @@ public sealed class ExecKillRightTests : ExecFixture
         Assert.That(end.Error, Does.Match("warning: .*exec itself as that user"));
     }
 
-    private string[] Alone(string option, string script) => Words(
-        [.. option is "--leader" ? [option, _name] : (string[])[option], "--restart", "--grace", "100ms"],
+    private string[] Alone(string option, string script, params string[] more) => Words(
+        [.. option is "--leader" ? [option, _name] : (string[])[option], "--restart", "--grace", "100ms", .. more],
         "sh",
         "-c",
         script);

@@ -63,7 +63,7 @@ public sealed class ExecLimitTests : ExecFixture
 
     // Plain files cover a mount of cgroup v2, because this machine's controllers may belong to v1.
     [TestCase("--strict", 1)]
-    [TestCase("--leader=billing", 1)]
+    [TestCase("--leader=billing --leader-source=pacemaker", 1)]
     [TestCase("", 0)]
     public async Task Shared_limits_get_a_warning_each_if_the_command_must_run_alone(string option, int count)
     {

@@ -140,7 +140,7 @@ public sealed class ExecTerminalTests : ExecFixture
     {
         Name("billing");
         await using NodeProcess terminal = OnTerminal("bash --norc -i");
-        await StartAtWordsAsync(terminal, "--leader billing");
+        await StartAtWordsAsync(terminal, "--leader billing --leader-source pacemaker");
         await terminal.WriteAsync(CtrlZ);
         await terminal.WriteLineAsync("second");
         await ReadAsync(terminal, "got second");

@@ -29,9 +29,8 @@ internal sealed partial class Checker
     private static Moment? ServedSince(UserProcess process) =>
         HeardSince(process) is { } heard ? Moment.Later(heard, process.WellSince) : null;
 
-    private void CheckCandidate(Client client) => Require(
-        client.Process.AlwaysElects
-            || (client.HasFoundNoPacemaker && Cluster.Configuration.Option != VoteOption.TwoNode),
+    private static void CheckCandidate(Client client) => Require(
+        client.Process.AlwaysElects || (client.HasFoundNoPacemaker && !client.Process.FollowsPacemaker),
         $"{client.Process} elects a leader where Pacemaker decides");
 
     // When a term must end because of Pacemaker; null if nothing says that it must.

@@ -268,6 +268,13 @@ internal sealed partial class Checker
                 : null;
         }
 
+        if (world.Pacemaker.LacksFollower)
+        {
+            return process is { FollowsPacemaker: false, Jobs: [_, ..] } && !Says(process.Error, "Source to Pacemaker")
+                ? " does not ask for a source"
+                : null;
+        }
+
         if (Leader is not { } leader)
         {
             Client client = process.ElectionClient;
@@ -295,6 +302,8 @@ internal sealed partial class Checker
                 && Math.Max(process.ElectionClient.TokenHeard, process.TokenInFile) > token
                 ? " knows a higher token than the leader's"
             : known.Election != process.Election.Name ? " names another election"
+            : known.Source == LeaderSource.Pacemaker && !process.FollowsPacemaker
+                && Says(process.Error, "Source to Pacemaker") ? null
             : (process.Error ?? process.ReadError) is { } error ? $" has an old error: {error.Message}"
             : null;
     }

@@ -46,7 +46,7 @@ internal sealed partial class Plot
             .. Times(8, setup.PacemakerStart == TimeSpan.Zero, MoveAsync),
             .. Times(2, elects, StrangerAsync),
             .. Times(1, elects, UnannouncedAsync),
-            .. Times(2, elects, MixedSourcesAsync),
+            .. Times(4, elects && !setup.Durations.Contains(null), MixedSourcesAsync),
             .. Times(4, true, WithoutCmapAsync),
             .. Times(5, setup.PacemakerStart == TimeSpan.Zero, GarbledAsync),
             .. Times(3, setup.HasSecondMonitors || (setup.HasSettleTimes && isLive), OversleptAsync),

@@ -24,7 +24,8 @@ internal sealed partial class Plot
         }
     }
 
-    // The lead is free, but a process with another LeaderSource has it from Pacemaker.
+    // The lead is free, but a process with another LeaderSource has it from Pacemaker. A candidate with the default
+    // source and no LeaseDuration would never elect again.
     private async Task MixedSourcesAsync()
     {
         faults.LeadForPacemaker(Victim(), Glance * 40);

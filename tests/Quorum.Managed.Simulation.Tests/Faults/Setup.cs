@@ -45,8 +45,8 @@ internal sealed class Setup
         }
 
         Sources = PacemakerStart is null ? [LeaderSource.Automatic, LeaderSource.Election]
-            : PacemakerStart == TimeSpan.Zero ? [LeaderSource.Automatic, LeaderSource.Pacemaker]
-            : [LeaderSource.Automatic];
+            : PacemakerStart == TimeSpan.Zero && Chance.OneIn(2) ? [LeaderSource.Pacemaker]
+            : [LeaderSource.Automatic, LeaderSource.Pacemaker];
         HasExec = lack == Lack.None && Chance.OneIn(6);
         Assurances = HasExec && HasElection ? [] : Assurances;
         HasHosts = !HasExec && Chance.OneIn(5);

@@ -57,7 +57,11 @@ internal sealed class Pacemaker(World world)
     // Whether this process is to lead, and need not wait for an election or for a stall to be judged.
     public bool IsServedBy(UserProcess process) =>
         _chosen is { HasStalled: false, Votes.IsQuorate: true } chosen && chosen == process.Node.Daemon
-        && process.Machine.Suspended == TimeSpan.Zero && !_hasSeenElection;
+        && process.FollowsPacemaker && process.Machine.Suspended == TimeSpan.Zero && !_hasSeenElection;
+
+    // Whether no process follows Pacemaker on the node that it has chosen.
+    public bool LacksFollower => _chosen is { } chosen
+        && !world.Processes.Exists(process => process.FollowsPacemaker && process.Node == chosen.Node);
 
     public bool HasGarbled(Node node) =>
         _garbledUntil > Scheduler.Now && _stoppingSince is null && _chosen?.Node == node;

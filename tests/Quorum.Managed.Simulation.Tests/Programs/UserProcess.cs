@@ -75,6 +75,8 @@ internal abstract class UserProcess : SimulatedProcess
 
     public bool AlwaysElects => ElectionOptions is { Source: LeaderSource.Election } or { LeaseDuration: not null };
 
+    public bool FollowsPacemaker => ElectionOptions is { Source: LeaderSource.Pacemaker };
+
     // Null before the program has made them.
     public QuorumMonitor? Monitor { get; private set; }
 

@@ -77,6 +77,13 @@ internal sealed class ElectionLease : IAsyncDisposable
                     + "nodes. Delete it, and run 'corosync-cfgtool -R'");
             }
 
+            if (_monitor.Votes is { IsTwoNode: true, Nodes.Count: > 2 and var nodes })
+            {
+                return Refuse(
+                    $"corosync.conf has {nodes} nodes, and 'two_node: 1' is left over. To elect a leader, delete that "
+                    + "line on all nodes, and run 'corosync-cfgtool -R'");
+            }
+
             QuorumSnapshot now = _monitor.Current;
             if (now is { RingSequence: not null, RingId: null, UnknownReason: not QuorumUnknownReason.Disconnected })
             {
