@@ -24,7 +24,8 @@ internal static class LeaderText
     public static string NameOf(LeaderInfo leader) =>
         PlainText.Printable(leader.NodeName ?? $"node {leader.NodeId}");
 
-    public static string JsonOf(string election, LeaderInfo? leader) => JsonFields.Line(json =>
+    // why: null if somebody leads, or if nobody has asked.
+    public static string JsonOf(string election, LeaderInfo? leader, NoLeader? why = null) => JsonFields.Line(json =>
     {
         json.WriteString("election", election);
         json.WriteNumber("node", leader?.NodeId.Value);
@@ -40,5 +41,22 @@ internal static class LeaderText
             _ => null,
         });
         json.WriteString("value", leader?.Value);
+        json.WriteString("cause", why?.Cause);
+        json.WriteString("explanation", why?.Explanation);
+        if (why is null)
+        {
+            json.WriteNull("processes");
+            return;
+        }
+
+        json.WriteObjects("processes", why.Processes, one =>
+        {
+            json.WriteNumber("node", one.Member.NodeId.Value);
+            json.WriteString("name", one.NodeName);
+            json.WriteNumber("pid", one.Member.ProcessId);
+            json.WriteString("role", one.Role);
+            json.WriteBoolean("answered", one.Process.Answer is not null);
+            json.WriteString("reason", one.Process.Answer?.Reason);
+        });
     });
 }

@@ -46,8 +46,9 @@ internal static class LeaderWait
 
             if ((isLeader || json) && !isQuiet)
             {
-                string line = (json ? LeaderText.JsonOf : (Func<string, LeaderInfo?, string>)LeaderText.Of)(
-                    election.Name, election.Leader);
+                string line = json
+                    ? LeaderText.JsonOf(election.Name, election.Leader)
+                    : LeaderText.Of(election.Name, election.Leader);
                 _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
             }
 

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Cli;
 
-// Shows who leads in each election of the cluster, whichever way it was chosen.
+// Shows who leads in each election of the cluster, whichever way it was chosen, or why nobody does.
 internal static class LeadersCommand
 {
     public static Command Create(CommandHost host)
@@ -34,8 +35,9 @@ internal static class LeadersCommand
         CommandHost host, QuorumConnectionOptions options, string? name, bool json, CancellationToken cancellationToken)
     {
         Pid1Signals.EndOnSignals();
-        (KeyValuePair<string, LeaderInfo?>[] shown, string[] known, Doubt? doubt) =
+        Answer answer =
             await AnswerLimit.AskAsync(options, limit => AskAsync(options, name, limit.Token), cancellationToken);
+        (KeyValuePair<string, LeaderInfo?>[] shown, string[] known, Doubt? doubt) = answer;
         int exitCode = shown.All(static pair => pair.Value is not null) ? ExitCodes.Done : ExitCodes.NothingFound;
         if (doubt is not null)
         {
@@ -53,19 +55,32 @@ internal static class LeadersCommand
             host.WriteError(name is null
                 ? "there is no election in this cluster."
                 : $"nobody leads or stands for '{name}'. {Known(known)}");
+            host.WriteError(answer.WhyNoProcess!);
             return ExitCodes.NothingFound;
         }
 
-        return host.Write(
+        exitCode = host.Write(
             writer =>
             {
                 foreach ((string election, LeaderInfo? leader) in shown)
                 {
-                    writer.WriteLine((json ? LeaderText.JsonOf : (Func<string, LeaderInfo?, string>)LeaderText.Of)(
-                        election, leader));
+                    writer.WriteLine(json
+                        ? LeaderText.JsonOf(election, leader, answer.Unled.GetValueOrDefault(election))
+                        : LeaderText.Of(election, leader));
                 }
             },
             exitCode);
+
+        // The reasons name nodes. On standard output, a script that looks for the leader's node would find them.
+        foreach ((string election, NoLeader why) in json ? [] : answer.Unled)
+        {
+            foreach (string line in why.Lines)
+            {
+                host.WriteError($"{PlainText.Printable(election)}: {line}");
+            }
+        }
+
+        return exitCode;
     }
 
     private static async ValueTask<Answer> AskAsync(
@@ -74,6 +89,7 @@ internal static class LeadersCommand
         await using PacemakerQuestion question = new(options, cancellationToken);
         LeaderList list =
             await LeaderList.FindAsync(AnswerLimit.PartOf(options), TimeProvider.System, cancellationToken);
+        list.AsksRoles = true;
         Task<PacemakerLeaders.Answer> asking = AskPacemakerAsync(question, list, options, cancellationToken);
         Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
             list.AskAsync(list.Elections.Where(IsWanted), cancellationToken);
@@ -89,34 +105,48 @@ internal static class LeadersCommand
 
         string[] known = [.. list.Elections.Union(leaders.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         KeyValuePair<string, LeaderInfo?>[] shown = [.. leaders.Where(pair => IsWanted(pair.Key))];
-        return new(shown, known, await FindDoubtAsync(shown, pacemaker, options, cancellationToken));
+        string[] unled = [.. shown.Where(static pair => pair.Value is null).Select(static pair => pair.Key)];
+
+        // Quorum is read last, because a node that was just cut off still says "quorate" when the question begins.
+        using MembershipReader reader = new(AnswerLimit.PartOf(options), TimeProvider.System);
+        bool needsQuorum = unled.Length > 0 || shown.Length == 0;
+        QuorumMembership? quorum = needsQuorum ? (await reader.ReadAsync(cancellationToken)).Value : null;
+        Doubt? doubt = FindDoubt(unled, pacemaker, needsQuorum ? WhyNoQuorum(quorum, list.Configuration) : null);
+        return new(shown, known, doubt)
+        {
+            Unled = new(
+                unled.Except(doubt?.Elections ?? [], StringComparer.Ordinal)
+                    .ToDictionary(static election => election, Explain, StringComparer.Ordinal),
+                StringComparer.Ordinal),
+            WhyNoProcess = shown.Length == 0 && doubt is null
+                ? await NoProcess.ExplainAsync(AnswerLimit.PartOf(options), cancellationToken)
+                : null,
+        };
+
+        NoLeader Explain(string election) => NoLeader.Of(
+            [
+                .. list.ProcessesOf(election).Where(one => quorum!.Members.Contains(one.Member.NodeId)).Select(one =>
+                    new NamedProcess(one, list.Configuration.Nodes.GetValueOrDefault(one.Member.NodeId)?.Name)),
+            ],
+            pacemaker.Chosen.ContainsKey(election) ? true : list.HasPacemaker ? false : null);
 
         bool IsWanted(string election) => name is null || string.Equals(election, name, StringComparison.Ordinal);
     }
 
     // Null if an election whose leader has not answered has none.
-    private static async Task<Doubt?> FindDoubtAsync(
-        KeyValuePair<string, LeaderInfo?>[] shown,
-        PacemakerLeaders.Answer pacemaker,
-        QuorumConnectionOptions options,
-        CancellationToken cancellationToken)
+    private static Doubt? FindDoubt(string[] unled, PacemakerLeaders.Answer pacemaker, string? whyNoQuorum)
     {
-        string[] unled = [.. shown.Where(static pair => pair.Value is null).Select(static pair => pair.Key)];
         if (pacemaker.WhyNot is { } whyNot)
         {
             // Pacemaker may have chosen a leader where no program names one.
             string open = unled.Length == 0 ? "" : $"{WhoLeads(unled)}, or ";
             return new(unled, $"{open}which leaders Pacemaker has chosen, because {whyNot}. Ask as root on a node "
-                + "where 'crm_mon -1' answers.");
+                + "where 'crm_mon -1' answers." + (whyNoQuorum is null ? "" : $" Also, {whyNoQuorum}"));
         }
 
-        // Quorum is read last, because a node that was just cut off still says "quorate" when the question begins.
-        using MembershipReader quorum = new(AnswerLimit.PartOf(options), TimeProvider.System);
-        if ((unled.Length > 0 || shown.Length == 0)
-            && (await quorum.ReadAsync(cancellationToken)).Value is var now and not { Quorate: true })
+        if (whyNoQuorum is not null)
         {
-            string state = now is null ? "may not be" : "is not";
-            return new(unled, $"{WhoLeads(unled)}, because this node {state} quorate. Ask on a node that is.");
+            return new(unled, $"{WhoLeads(unled)}, because {whyNoQuorum}");
         }
 
         return unled.Intersect(pacemaker.Lost, StringComparer.Ordinal).ToArray() is [_, ..] lost
@@ -125,6 +155,21 @@ internal static class LeadersCommand
             : null;
 
         static string WhoLeads(string[] elections) => $"who leads {string.Join(", ", elections)}".TrimEnd();
+    }
+
+    // Null if this node is quorate. quorum: null if corosync has not reported it.
+    private static string? WhyNoQuorum(QuorumMembership? quorum, ClusterConfiguration configuration)
+    {
+        if (quorum is not { Quorate: false })
+        {
+            return quorum is null ? "this node may not be quorate. Ask on a node that is." : null;
+        }
+
+        string absent = string.Join(", ", configuration.Nodes
+            .Where(node => !quorum.Members.Contains(node.Key))
+            .Select(static node => PlainText.Printable(node.Value.Name ?? $"node {node.Key}")));
+        return "this node is not quorate. Ask on a node that is. If there is none, nobody can lead until quorum is "
+            + $"back.{(absent.Length == 0 ? "" : $" Absent: {absent}.")} 'quorum status' says what brings quorum back.";
     }
 
     // WhyNot: null with an answer, and if the cluster has no Pacemaker.
@@ -146,7 +191,14 @@ internal static class LeadersCommand
         string.Join(", ", names) is { Length: > 0 } list ? $"There are {list}." : "There is no election.";
 
     // Known: the names of all elections, also of those that were not asked.
-    private sealed record Answer(KeyValuePair<string, LeaderInfo?>[] Shown, string[] Known, Doubt? Doubt);
+    private sealed record Answer(KeyValuePair<string, LeaderInfo?>[] Shown, string[] Known, Doubt? Doubt)
+    {
+        // The elections that are known to have no leader.
+        public required SortedDictionary<string, NoLeader> Unled { get; init; }
+
+        // Null unless it is known that there is no election to show.
+        public string? WhyNoProcess { get; init; }
+    }
 
     // Elections: those that may have a leader which this node cannot see. Text: what is not known, and why.
     private sealed record Doubt(string[] Elections, string Text);

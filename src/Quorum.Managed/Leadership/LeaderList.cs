@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -16,6 +17,8 @@ internal sealed class LeaderList(
     private static readonly TimeSpan UsualAnswerTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly ConcurrentDictionary<string, ElectionProcess[]> _processes = new(StringComparer.Ordinal);
+
     // When the leader of any election has last answered.
     private long _answeredAt = time.GetTimestamp();
 
@@ -26,6 +29,13 @@ internal sealed class LeaderList(
     public ClusterConfiguration Configuration => configuration;
 
     public bool HasPacemaker => groups.Contains(PacemakerPresence.Controllers, StringComparer.Ordinal);
+
+    // Whether AskAsync also asks the processes of an election without a leader what they do. They answer while it
+    // waits for a leader, so that takes no more time.
+    public bool AsksRoles { get; set; }
+
+    // The processes of an election in which AskAsync has found no leader. Empty without AsksRoles.
+    public IReadOnlyList<ElectionProcess> ProcessesOf(string election) => _processes.GetValueOrDefault(election, []);
 
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
         CorosyncConnectionOptions connection, CancellationToken cancellationToken)
@@ -126,11 +136,16 @@ internal sealed class LeaderList(
             {
                 // Silence means nothing while corosync delivers no messages. So the leader's time to answer lies
                 // between two probes. The first one also shows that corosync has sent this join to the other nodes.
-                await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
+                await question.ProbeAsync(options.RequestTimeout, AsksRoles).ConfigureAwait(false);
                 if (!await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
                 {
                     await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
                 }
+            }
+
+            if (AsksRoles && question.Leader is null)
+            {
+                _processes[name] = await question.ListProcessesAsync().ConfigureAwait(false);
             }
 
             // The process that has named the leader's node can leave during the wait for the value.

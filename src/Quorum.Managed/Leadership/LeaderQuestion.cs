@@ -16,6 +16,9 @@ internal sealed class LeaderQuestion : IDisposable
     // The processes that were on the board before this one, and have neither answered nor left.
     private List<CpgMember>? _silent;
 
+    // The processes that were on the board before this one and have not left, with what each has said of itself.
+    private Dictionary<CpgMember, Standing?>? _standings;
+
     public LeaderQuestion(
         string name,
         CpgConnection board,
@@ -48,9 +51,11 @@ internal sealed class LeaderQuestion : IDisposable
         ReadUntilAsync(_ => isAnswered(), timeout);
 
     // Sends a message that names no leader, and reads until it has come back or a leader has answered.
-    public async Task ProbeAsync(TimeSpan timeout)
+    // asksRoles: the message also asks each process for its Standing.
+    public async Task ProbeAsync(TimeSpan timeout, bool asksRoles = false)
     {
-        await _board.SendAsync(Notice.ToBytes(null), _cancellationToken).ConfigureAwait(false);
+        await _board.SendAsync(asksRoles ? Standing.Question.ToArray() : Notice.ToBytes(null), _cancellationToken)
+            .ConfigureAwait(false);
         if (!await ReadUntilAsync(last => Leader is not null || IsOwn(last), timeout).ConfigureAwait(false))
         {
             throw new QuorumException(
@@ -60,6 +65,23 @@ internal sealed class LeaderQuestion : IDisposable
                 $"Who leads '{_name}' is not known: corosync has delivered no message for "
                 + $"{Durations.Format(timeout)}. It may be forming a ring, stopped or overloaded.");
         }
+    }
+
+    // Lists the members of the election's other groups, and joins neither.
+    public async Task<ElectionProcess[]> ListProcessesAsync()
+    {
+        IReadOnlyList<CpgMember> electing =
+            await _board.GetMembersAsync(ElectionGroups.Candidates(_name), _cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<CpgMember> chosen = await _board
+            .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), _cancellationToken).ConfigureAwait(false);
+        Dictionary<CpgMember, Standing?> standings = _standings ?? [];
+        return
+        [
+            .. standings.Keys.Union(electing).Union(chosen)
+                .OrderBy(static one => (one.NodeId.Value, one.ProcessId))
+                .Select(one => new ElectionProcess(
+                    one, standings.GetValueOrDefault(one), electing.Contains(one), chosen.Contains(one))),
+        ];
     }
 
     public void Dispose() => _heard.Dispose();
@@ -82,11 +104,21 @@ internal sealed class LeaderQuestion : IDisposable
                 {
                     _heard.Read(message);
                     _ = _silent?.Remove(message.Sender);
+                    if (_standings?.ContainsKey(message.Sender) == true
+                        && Standing.TryRead(message.Data.Span) is { } standing)
+                    {
+                        _standings[message.Sender] = standing;
+                    }
                 }
                 else if (notification is CpgGroupChanged change)
                 {
                     _heard.Forget(change.Left);
                     _silent = [.. (_silent ?? change.Members).Except([_self, .. change.Left])];
+                    _standings ??= _silent.ToDictionary(static one => one, static Standing? (_) => null);
+                    foreach (CpgMember left in change.Left)
+                    {
+                        _ = _standings.Remove(left);
+                    }
                 }
 
                 if (isLast(notification))

@@ -85,7 +85,8 @@ public sealed class UnseenLeaderTests
         CommandResult result = await cluster.RunAsync(command);
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((code, output)), result.Error);
-        Assert.That(result.Error, code == 2 ? Does.Match("cannot tell who leads billing, .* last saw") : Is.Empty);
+        Assert.That(result.Error, Does.Match(
+            code == 2 ? "cannot tell who leads billing, .* last saw" : @"\Aquorum: reports: .* has not started .*\n\z"));
     }
 
     private static RecordedCluster WithoutPacemaker() => new(script: FakeCrmMon.Outcomes["NotRunning"].Script);
