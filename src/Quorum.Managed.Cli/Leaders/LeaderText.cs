@@ -53,7 +53,8 @@ internal static class LeaderText
         {
             json.WriteNumber("node", one.Member.NodeId.Value);
             json.WriteString("name", one.NodeName);
-            json.WriteNumber("pid", one.Member.ProcessId);
+            json.WriteNumber("pid", one.Process.ProcessId);
+            json.WriteBoolean("container", one.Process.Answer?.IsInContainer);
             json.WriteString("role", one.Role);
             json.WriteBoolean("answered", one.Process.Answer is not null);
             json.WriteString("reason", one.Process.Answer?.Reason);

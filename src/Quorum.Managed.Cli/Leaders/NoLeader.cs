@@ -97,5 +97,7 @@ internal sealed record NamedProcess(ElectionProcess Process, string? NodeName)
     };
 
     public override string ToString() =>
-        $"process {Member.ProcessId} on {PlainText.Printable(NodeName ?? $"node {Member.NodeId}")}";
+        (Process.ProcessId is { } id ? $"process {id}" : "a process with an unknown id")
+        + (Process.Answer is { IsInContainer: true } ? " of a container" : "")
+        + $" on {PlainText.Printable(NodeName ?? $"node {Member.NodeId}")}";
 }

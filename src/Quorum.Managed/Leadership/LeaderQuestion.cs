@@ -74,14 +74,7 @@ internal sealed class LeaderQuestion : IDisposable
             await _board.GetMembersAsync(ElectionGroups.Candidates(_name), _cancellationToken).ConfigureAwait(false);
         IReadOnlyList<CpgMember> chosen = await _board
             .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), _cancellationToken).ConfigureAwait(false);
-        Dictionary<CpgMember, Standing?> standings = _standings ?? [];
-        return
-        [
-            .. standings.Keys.Union(electing).Union(chosen)
-                .OrderBy(static one => (one.NodeId.Value, one.ProcessId))
-                .Select(one => new ElectionProcess(
-                    one, standings.GetValueOrDefault(one), electing.Contains(one), chosen.Contains(one))),
-        ];
+        return ElectionProcess.Merge(_standings ?? [], electing, chosen);
     }
 
     public void Dispose() => _heard.Dispose();

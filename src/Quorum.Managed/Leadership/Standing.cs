@@ -1,5 +1,5 @@
+using System.Globalization;
 using System.Text;
-using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
@@ -29,8 +29,16 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
     private const int LongestReason = 1000;
 
     private const string RoleField = "role=";
+    private const string ProcessField = "pid=";
+    private const string ContainerLine = "container=yes";
 
     public static ReadOnlySpan<byte> Question => "ask=role\n\n"u8;
+
+    // The operating system's id, because the sender's number in the group can be random.
+    public uint? ProcessId { get; init; }
+
+    // The process is in a PID namespace from which it cannot see corosync. Outside, its id is that of another process.
+    public bool IsInContainer { get; init; }
 
     // Takes no lock and changes nothing, so that a question cannot hold up a renewal. last: the process's last term.
     public static Standing Of(SharedTerm? last, bool isCandidate, ElectionStatus status) =>
@@ -47,23 +55,30 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
             return null;
         }
 
+        string[] lines = fields.Split('\n');
+        string? process = Array.Find(lines, static line => line.StartsWith(ProcessField, StringComparison.Ordinal));
         return Enum.GetValues<ElectionRole>()
-            .Where(role => fields.Split('\n').Contains(RoleField + role, StringComparer.Ordinal))
-            .Select(role => new Standing(role, reason.Length == 0 ? null : Shortened(reason)))
+            .Where(role => lines.Contains(RoleField + role, StringComparer.Ordinal))
+            .Select(role => new Standing(role, reason.Length == 0 ? null : Shortened(reason))
+            {
+                ProcessId = uint.TryParse(process?[ProcessField.Length..], CultureInfo.InvariantCulture, out uint id)
+                    ? id
+                    : null,
+                IsInContainer = lines.Contains(ContainerLine, StringComparer.Ordinal),
+            })
             .FirstOrDefault();
     }
 
-    public byte[] ToBytes() => Encoding.UTF8.GetBytes($"{RoleField}{Role}\n\n{Shortened(Reason ?? "")}");
+    // Adds who this process is. board: its connection.
+    public Standing From(CpgConnection board) =>
+        this with { ProcessId = (uint)Environment.ProcessId, IsInContainer = board.Ipc.Peer.ProcessId == 0 };
+
+    public byte[] ToBytes() => Encoding.UTF8.GetBytes(
+        $"{RoleField}{Role}\n"
+        + (ProcessId is { } id ? string.Create(CultureInfo.InvariantCulture, $"{ProcessField}{id}\n") : "")
+        + (IsInContainer ? ContainerLine + "\n" : "")
+        + "\n" + Shortened(Reason ?? ""));
 
     private static string Shortened(string reason) =>
         reason.Length <= LongestReason ? reason : reason[..(LongestReason - 3)] + "...";
-}
-
-// A process of an election that nobody leads. Answer: null if it has not answered. Elects: it is in the candidates'
-// group. HasPacemakersTerm: it is in the group of those that lead by Pacemaker's choice.
-internal sealed record ElectionProcess(CpgMember Member, Standing? Answer, bool Elects, bool HasPacemakersTerm)
-{
-    // Null if it is not known. A process that Pacemaker may choose is in no group but the board, like an observer.
-    public ElectionRole? Role => Answer?.Role
-        ?? (HasPacemakersTerm ? ElectionRole.Stopping : Elects ? ElectionRole.Candidate : null);
 }

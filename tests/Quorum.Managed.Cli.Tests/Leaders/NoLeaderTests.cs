@@ -39,6 +39,23 @@ public sealed class NoLeaderTests
         Assert.That(why.Explanation, Does.Contain("process 101 on node2").And.Not.Contain("node1"));
     }
 
+    // A process in a container has another random number in each group, and its id means nothing on the node.
+    [TestCase(true, "waiting", "process 1 of a container on node1: candidate")]
+    [TestCase(false, "silentCandidate", "a process with an unknown id on node1: candidate, does not answer")]
+    public void Candidate_in_a_container_is_listed_once_and_never_by_its_random_number(
+        bool answers, string cause, string line)
+    {
+        Standing? answer = answers ? new(ElectionRole.Candidate) { ProcessId = 1, IsInContainer = true } : null;
+        ElectionProcess[] processes = ElectionProcess.Merge(
+            new Dictionary<CpgMember, Standing?> { [new(new NodeId(1), 0x8000_0001)] = answer },
+            [new(new NodeId(1), 0x8000_0002)],
+            []);
+
+        NoLeader why = NoLeader.Of([.. processes.Select(static one => new NamedProcess(one, "node1"))], null);
+
+        Assert.That((why.Cause, string.Concat(why.Lines.Skip(1)).Trim()), Is.EqualTo((cause, line)));
+    }
+
     [Test]
     public void Reason_of_a_process_cannot_move_the_cursor()
     {
@@ -57,7 +74,8 @@ public sealed class NoLeaderTests
         CommandResult result = await cluster.RunAsync("leaders");
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((1, "billing: nobody leads\n")), result.Error);
-        Assert.That(result.Error, Does.Contain($"process {Environment.ProcessId} on node1: candidate, does not answer"));
+        Assert.That(
+            result.Error, Does.Contain($"process {Environment.ProcessId} on node1: candidate, does not answer"));
         await candidate.SendAsync(new byte[1]);
         Assert.That(
             await candidate.ReadNotificationsAsync()
@@ -79,7 +97,7 @@ public sealed class NoLeaderTests
         JsonElement line = JsonDocument.Parse(result.Output).RootElement;
         Assert.That(line.GetProperty("cause").GetString(), Is.EqualTo("silentCandidate"));
         Assert.That(line.GetProperty("processes").GetRawText(), Is.EqualTo(
-            $$"""[{"node":1,"name":"node1","pid":{{Environment.ProcessId}},"""
+            $$"""[{"node":1,"name":"node1","pid":{{Environment.ProcessId}},"container":null,"""
             + """ "role":"candidate","answered":false,"reason":null}]""".TrimStart()));
     }
 

@@ -86,7 +86,7 @@ public sealed class UnseenLeaderTests
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((code, output)), result.Error);
         Assert.That(result.Error, Does.Match(
-            code == 2 ? "cannot tell who leads billing, .* last saw" : @"\Aquorum: reports: .* has not started .*\n\z"));
+            code == 2 ? "cannot tell who leads billing, .* last saw" : @"\Aquorum: reports: .* not started .*\n\z"));
     }
 
     private static RecordedCluster WithoutPacemaker() => new(script: FakeCrmMon.Outcomes["NotRunning"].Script);

@@ -12,11 +12,13 @@ public sealed class StandingTests : SimulatorFixture
     public void Question_and_answer_keep_their_bytes_and_name_no_leader()
     {
         byte[] answer = new Standing(ElectionRole.Candidate, "\nsource=Election\ntoken=7\nsince=1\n\n").ToBytes();
+        Standing stuck = new(ElectionRole.Stuck, "x") { ProcessId = 1, IsInContainer = true };
 
         Assert.Multiple(() =>
         {
             Assert.That(Standing.Question.ToArray(), Is.EqualTo("ask=role\n\n"u8.ToArray()));
-            Assert.That(new Standing(ElectionRole.Stuck, "x").ToBytes(), Is.EqualTo("role=Stuck\n\nx"u8.ToArray()));
+            Assert.That(stuck.ToBytes(), Is.EqualTo("role=Stuck\npid=1\ncontainer=yes\n\nx"u8.ToArray()));
+            Assert.That(Standing.TryRead(stuck.ToBytes()), Is.EqualTo(stuck));
             Assert.That(Notice.TryRead(Standing.Question), Is.Null);
             Assert.That(Notice.TryRead(answer), Is.Null);
         });
@@ -42,7 +44,9 @@ public sealed class StandingTests : SimulatorFixture
         await using LeaderElection observer = new(Name, OptionsAt(1), Time);
         observer.Start();
 
-        Assert.That(await AskAsync(), Is.EqualTo(new Standing(ElectionRole.Observer)));
+        Assert.That(
+            await AskAsync(),
+            Is.EqualTo(new Standing(ElectionRole.Observer) { ProcessId = (uint)Environment.ProcessId }));
     }
 
     [Test]
@@ -53,7 +57,8 @@ public sealed class StandingTests : SimulatorFixture
         Task running = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, null, stop.Token);
         await Wait.UntilAsync(() => election.Error is not null, "the error");
 
-        Assert.That(await AskAsync(), Is.EqualTo(new Standing(ElectionRole.Candidate, election.Error!.Message)));
+        Standing answer = await AskAsync();
+        Assert.That((answer.Role, answer.Reason), Is.EqualTo((ElectionRole.Candidate, election.Error!.Message)));
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(running));
     }

@@ -1,0 +1,52 @@
+using Quorum.Managed.Protocol;
+
+namespace Quorum.Managed;
+
+// A process of an election that nobody leads. Answer: null if it has not answered. Elects: it is in the candidates'
+// group. HasPacemakersTerm: it is in the group of those that lead by Pacemaker's choice.
+internal sealed record ElectionProcess(
+    CpgMember Member, Standing? Answer, bool Elects = false, bool HasPacemakersTerm = false)
+{
+    // Null if it is not known. A process that Pacemaker may choose is in no group but the board, like an observer.
+    public ElectionRole? Role => Answer?.Role
+        ?? (HasPacemakersTerm ? ElectionRole.Stopping : Elects ? ElectionRole.Candidate : null);
+
+    // The operating system's id; null if it is not known.
+    public uint? ProcessId => Answer?.ProcessId ?? (IsRandom(Member) ? null : Member.ProcessId);
+
+    // Makes one list of the members of the election's three groups.
+    public static ElectionProcess[] Merge(
+        IReadOnlyDictionary<CpgMember, Standing?> board, IEnumerable<CpgMember> electing, IEnumerable<CpgMember> chosen)
+    {
+        List<ElectionProcess> processes = [.. board.Select(static one => new ElectionProcess(one.Key, one.Value))];
+        foreach (CpgMember member in electing.OrderBy(IsRandom))
+        {
+            processes.Add(Take(processes, member) with { Elects = true });
+        }
+
+        foreach (CpgMember member in chosen.OrderBy(IsRandom))
+        {
+            processes.Add(Take(processes, member) with { HasPacemakersTerm = true });
+        }
+
+        return [.. processes.OrderBy(static one => (one.Member.NodeId.Value, one.ProcessId))];
+    }
+
+    // See CpgConnectionOptions.ProcessId.
+    private static bool IsRandom(CpgMember member) => member.ProcessId > int.MaxValue;
+
+    // Removes the process that this member of another group is, or makes a new one. A process in a container has
+    // another random number in each group, so such members of a node can only be paired off.
+    private static ElectionProcess Take(List<ElectionProcess> processes, CpgMember member)
+    {
+        ElectionProcess[] free = [.. processes.Where(one =>
+            one.Member.NodeId == member.NodeId && one is { Elects: false, HasPacemakersTerm: false })];
+        ElectionProcess? same = IsRandom(member)
+            ? Array.Find(free, static one => one.Answer is { IsInContainer: true, Role: not ElectionRole.Observer })
+                ?? Array.Find(free, static one => one.ProcessId is null)
+                ?? Array.Find(free, static one => one.Answer is { Role: not ElectionRole.Observer })
+            : Array.Find(free, one => one.ProcessId == member.ProcessId && one.Answer is not { IsInContainer: true });
+        _ = same is not null && processes.Remove(same);
+        return same ?? new(member, null);
+    }
+}
