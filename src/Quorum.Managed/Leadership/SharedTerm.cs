@@ -10,6 +10,9 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
     private volatile SharedTerm? _last;
     private ulong _tokenAbove;
 
+    // Whether a call waits for a term.
+    public bool IsWanted => _gate.CurrentCount == 0;
+
     // Waits until this process leads. The caller leaves the term when it is done.
     public async Task<SharedTerm> EnterAsync(TimeSpan? grace, CancellationToken cancellationToken)
     {
