@@ -52,6 +52,9 @@ internal sealed partial class Checker
     private static Moment TrueMoment(UserProcess process, Moment uptime) =>
         Now + process.Machine.TrueLength(uptime - new Moment(process.Machine.Uptime.Ticks));
 
+    private static TimeSpan LengthFor(Client client, TimeSpan consensus) =>
+        client.IsElection && consensus > Timing.ElectionBound ? Timing.ElectionBound : consensus;
+
     private void CheckLease(object monitor, Client client, QuorumMonitorOptions options, QuorumSnapshot snapshot)
     {
         Lease? before = _leases.Find(lease => lease.Monitor == monitor);
@@ -75,7 +78,7 @@ internal sealed partial class Checker
 
         Lease lease = new(monitor, client, snapshot, ring, end)
         {
-            Consensus = client.ConsensusWithin(ReloadSpread).Shortest,
+            Consensus = LengthFor(client, client.ConsensusWithin(ReloadSpread).Shortest),
             YesEnds = stale < end ? stale : end,
         };
         Require(
@@ -84,9 +87,9 @@ internal sealed partial class Checker
             $"ValidUntil of {process} is not the end of its lease");
 
         // The longest Grace rests on it.
+        TimeSpan least = client.IsElection ? world.Setup.MinElectionLeaseRemaining : world.Setup.MinLeaseRemaining;
         Require(
-            before is not { YesEnds.Ticks: > 0 } || before.End - Now > world.Setup.MinLeaseRemaining - (Slack / 4)
-                || !IsCalm(client),
+            before is not { YesEnds.Ticks: > 0 } || before.End - Now > least - (Slack / 4) || !IsCalm(client),
             $"the lease of {process} has only {before?.End - Now} left while all is well");
         Require(
             !(snapshot.LeaseEnd > before?.Yes.LeaseEnd) || !IsCalm(client) || process.Node.ReloadedAt.Ticks > 0
@@ -133,15 +136,17 @@ internal sealed partial class Checker
     }
 
     // docs/guarantees.md: a node that has refused or missed longer timeouts waits by its old ones. If it accepts them
-    // after it has left the older ring, that wait does not get longer.
+    // after it has left the older ring, that wait does not get longer. An election waits for the leases of other
+    // elections, whatever the timeouts are.
     private TimeSpan ConsensusOfWait(Lease lease, Ring older)
     {
         Node node = lease.Process.Node;
         (TimeSpan shortest, TimeSpan known) = lease.Client.ConsensusWithin(ReloadSpread);
-        return older.ConsensusOn(node) is { } own && own < older.Consensus && own >= shortest && own < known
+        TimeSpan wait = older.ConsensusOn(node) is { } own && own < older.Consensus && own >= shortest && own < known
             && node.ExclusiveRings.Exists(next => older.IsOlderThan(next) && next.CommittedAt < node.ReloadedAt)
             ? own
             : known;
+        return lease.Client.IsElection && wait < Timing.ElectionBound ? Timing.ElectionBound : wait;
     }
 
     // Each must name the other, unless one says that its members are changing. The yes of the older ring can be
@@ -181,6 +186,7 @@ internal sealed partial class Checker
         Node node = client.Process.Node;
         Moment whole = node.LastExclusiveRing?.WholeAt ?? default;
         (TimeSpan shortest, TimeSpan longest) = client.ConsensusWithin(ReloadSpread);
+        (shortest, longest) = (LengthFor(client, shortest), LengthFor(client, longest));
         Moment end = whole + WithDrift(shortest);
 
         // A lease that runs at a reload gets the new length from then on. Work can have been promised the old length.

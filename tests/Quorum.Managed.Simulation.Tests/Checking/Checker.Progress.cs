@@ -146,8 +146,10 @@ internal sealed partial class Checker
         TimeSpan limit = options.Assurance switch
         {
             QuorumAssurance.Leased when _noWait?.Until > Now && client.Process.ConnectedAt < _noWait.Value.ConnectedBy
-                && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld => TimeSpan.Zero,
-            QuorumAssurance.Leased => TimeSpan.FromSeconds(2) + (isWhole ? TimeSpan.FromSeconds(2) : longest.Consensus),
+                && options.Connection.Model == QuorumModel.V1 && !Cluster.Configuration.IsOld =>
+                client.IsElection ? longest.ElectionWait - world.Setup.Shortest.Consensus : TimeSpan.Zero,
+            QuorumAssurance.Leased => TimeSpan.FromSeconds(2)
+                + (isWhole ? TimeSpan.FromSeconds(2) : client.IsElection ? longest.ElectionWait : longest.Consensus),
             _ when options.RecoverySettleTime is { } settle =>
                 (MayHaveHadGap(client.Process) ? settle : TimeSpan.Zero) + TimeSpan.FromSeconds(0.5),
             QuorumAssurance.Live when TimeToJudge(client, daemon, since) is { } time => time,

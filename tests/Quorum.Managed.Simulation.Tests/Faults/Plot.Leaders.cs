@@ -60,6 +60,17 @@ internal sealed partial class Plot
         await Scheduler.Sleep(duration);
     }
 
+    // The leader's node is cut off, alone or with the node that has the shortest timeouts. Nodes with shorter timeouts
+    // than its own can form the next ring long before it notices anything.
+    private async Task OtherTimeoutsAsync()
+    {
+        await Scheduler.Sleep(Chance.Seconds(0, 3));
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        TimeSpan time = world.Setup.Longest.Exclusion * Chance.Between(0.5, 1.2);
+        faults.Split(NodeSet.Of(node.Id) + (Chance.OneIn(3) ? NodeSet.Of(1) : default), time);
+        await Scheduler.Sleep(time);
+    }
+
     // The leader's node is back long before its lease duration is over.
     private async Task SoonBackAsync()
     {

@@ -8,6 +8,12 @@ internal sealed partial class Plot
     private Func<Task>[] Scenes(bool isFirst)
     {
         Setup setup = world.Setup;
+        if (setup.Raised.Count > 0)
+        {
+            // The other scenes expect the times of equal timeouts.
+            return [OtherTimeoutsAsync];
+        }
+
         bool elects = setup is { CanHaveLeader: true, PacemakerStart: null };
         bool hasSides = Cluster.Nodes.Length >= 3;
         bool isPlain = !setup.HasExec && setup.Configuration.Option == VoteOption.None && !Cluster.LosesMessages;
@@ -78,7 +84,7 @@ internal sealed partial class Plot
         await Scheduler.Sleep(Chance.Seconds(0, 1.5));
         UserProcess leader = world.Checker.Leader!;
         (TimeSpan exclusion, TimeSpan duration) = (Timing.Exclusion, world.Setup.LongestDuration);
-        TimeSpan lease = duration > Timing.Consensus ? duration : Timing.Consensus;
+        TimeSpan lease = duration > Timing.ElectionWait ? duration : Timing.ElectionWait;
         (Fault fault, TimeSpan within) = Chance.Of(
             (Fault.Terminate, TimeSpan.FromSeconds(1.4)),
             (Fault.Kill, TimeSpan.FromSeconds(2.5)),

@@ -4,6 +4,10 @@ namespace Quorum.Managed.Simulation.Tests;
 // few kinds of faults and of work meets their combinations often.
 internal sealed class Setup
 {
+    private static readonly TimeSpan BoundedPairInterval = TimeSpan.FromSeconds(1.26);
+
+    private readonly Timing _raisedTiming;
+
     public Setup()
     {
         int nodes = Chance.Of(2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, Chance.Of(1, 1, 6, 7, 8));
@@ -20,30 +24,34 @@ internal sealed class Setup
         ChangesNodeList = nodes is >= 3 and <= 5 && option == VoteOption.None && lack == Lack.None
             && timing.Token.TotalSeconds < 5 && Chance.OneIn(2);
         MostNodes = ChangesNodeList ? Math.Max(5, nodes + 1) : nodes;
-        Reloaded = !ChangesNodeList && timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
+        bool differs = nodes >= 3 && option == VoteOption.None && lack == Lack.None && !ChangesNodeList
+            && timing.Consensus < Timing.ElectionBound && Chance.OneIn(3);
+        Raised = differs ? NodeSet.UpTo(nodes) - NodeSet.UpTo(1 + Chance.Below(nodes - 1)) : default;
+        _raisedTiming = differs ? Timing.Of(Chance.Of(5000, 10_000, 10_000)) : timing;
+        Reloaded = !ChangesNodeList && !differs && timing.Token.TotalSeconds >= 1 && Chance.OneIn(3)
             ? timing.Times(Chance.Of(0.8, timing.Token.TotalSeconds >= 3 ? 0.4 : 0.8, 1.25))
             : timing;
 
         // While a node is replaced, the list can have one node less than three, or one more than before.
         IEnumerable<Timing> timings = ChangesNodeList
             ? Enumerable.Range(2, MostNodes).Select(count => With(NodeSet.UpTo(count)).Timing)
-            : [timing, Reloaded];
+            : [timing, Reloaded, _raisedTiming];
         Timings = [.. timings.Distinct().OrderBy(static one => one.Token)];
         MinLeaseRemaining = Shortest.Consensus - DefaultMonitor.LeaseMargin - (Shortest.Retransmit * 2.7);
 
-        ShortestPairInterval =
-            new TimeSpan(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
-
-        HasElection = !Configuration.IsOld && !Chance.OneIn(3);
-        Assurances = HasElection && !Chance.OneIn(3) ? [] : Chance.Of<QuorumAssurance[]>(
+        // Only elections promise anything if the timeouts differ.
+        HasElection = differs || (!Configuration.IsOld && !Chance.OneIn(3));
+        Assurances = differs || (HasElection && !Chance.OneIn(3)) ? [] : Chance.Of<QuorumAssurance[]>(
             [QuorumAssurance.Leased], [QuorumAssurance.Leased], [QuorumAssurance.Live],
             [QuorumAssurance.Leased, QuorumAssurance.Live, QuorumAssurance.Live, QuorumAssurance.None]);
-        if (HasElection && Configuration.AllowsLeases && !ChangesNodeList
+        if (HasElection && Configuration.AllowsLeases && !ChangesNodeList && !differs
             && (nodes == 2 ? !Chance.OneIn(3) : Chance.OneIn(4)))
         {
             PacemakerStart = nodes > 2 && Chance.OneIn(3) ? Chance.Seconds(5, 25) : TimeSpan.Zero;
         }
 
+        TimeSpan pairs = new(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
+        ShortestPairInterval = HasElection && pairs > BoundedPairInterval ? BoundedPairInterval : pairs;
         Sources = PacemakerStart is null ? [LeaderSource.Automatic, LeaderSource.Election]
             : PacemakerStart == TimeSpan.Zero && Chance.OneIn(2) ? [LeaderSource.Pacemaker]
             : [LeaderSource.Automatic, LeaderSource.Pacemaker];
@@ -74,6 +82,10 @@ internal sealed class Setup
 
     public int MostNodes { get; }
 
+    // The nodes whose files have longer timeouts than Configuration. They have the highest ids, because the lowest node
+    // of a ring holds the idle token by its own timeouts, and the others would take the token for lost.
+    public NodeSet Raised { get; }
+
     // The timeouts that a reload brings.
     public Timing Reloaded { get; }
 
@@ -89,6 +101,12 @@ internal sealed class Setup
 
     // A lease sends a pair of messages this often, at the most.
     public TimeSpan ShortestPairInterval { get; }
+
+    // What the lease of an election has left. The bound leaves it at least the 2 s of a term.
+    public TimeSpan MinElectionLeaseRemaining =>
+        Longest.Consensus > Timing.ElectionBound && MinLeaseRemaining > TimeSpan.FromSeconds(2)
+            ? TimeSpan.FromSeconds(2)
+            : MinLeaseRemaining;
 
     public bool HasElection { get; }
 
@@ -151,7 +169,11 @@ internal sealed class Setup
 
     // After this time all work runs again: a monitor has reconnected and has waited for corosync's timeouts, and an
     // election has waited for a leader that hangs.
-    public TimeSpan TimeToRecover => Longest.Token + Longest.Consensus + TimeSpan.FromSeconds(9) + LongestDuration;
+    public TimeSpan TimeToRecover => Longest.Token + (HasElection ? Longest.ElectionWait : Longest.Consensus)
+        + TimeSpan.FromSeconds(9) + LongestDuration;
+
+    public Configuration FileOf(int node) =>
+        Raised.Has(node) ? Configuration with { Timing = _raisedTiming } : Configuration;
 
     // The file with another node list. The default timeouts follow the number of nodes. Other files switch that off.
     public Configuration With(NodeSet nodes) => Configuration with
@@ -165,6 +187,7 @@ internal sealed class Setup
     public override string ToString() =>
         $"{Configuration.Nodes} nodes, token {Story.Of(Configuration.Timing.Token)}, "
         + $"consensus {Story.Of(Configuration.Timing.Consensus)}, option of votequorum: {Configuration.Option}; "
+        + (Raised.Count > 0 ? $"the nodes {Raised} have token {Story.Of(_raisedTiming.Token)}; " : "")
         + (Configuration.IsDeviceDown ? "the device is down; " : "")
         + $"daemons lack: {Configuration.Lack}; "
         + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "

@@ -6,12 +6,17 @@ internal sealed class Cluster
     // The last one that has had each id.
     private readonly Dictionary<int, Node> _machines = [];
 
-    public Cluster(Configuration configuration)
+    // fileOf: the first file of each node, if they differ.
+    public Cluster(Configuration configuration, Func<int, Configuration>? fileOf = null)
     {
         Configuration = configuration;
         Network = new Network(this);
         Nodes = [.. configuration.All.Ids.Select(id => Install((int)id.Value))];
-        Array.ForEach(Nodes, static node => node.StartDaemon());
+        foreach (Node node in Nodes)
+        {
+            node.File = fileOf?.Invoke(node.Id) ?? configuration;
+            node.StartDaemon();
+        }
     }
 
     // For faults that strike at a certain moment.

@@ -6,7 +6,12 @@ namespace Quorum.Managed.Simulation.Tests;
 // and more retransmits.
 internal sealed record Timing(TimeSpan Token, double ConsensusShare = 1.2, int Retransmits = 4)
 {
+    // docs/lease.md: no lease of an election is longer than this, and no wait of an election is shorter.
+    public static readonly TimeSpan ElectionBound = TimeSpan.FromMilliseconds(4380);
+
     public TimeSpan Consensus { get; } = Whole(Token * ConsensusShare);
+
+    public TimeSpan ElectionWait => Consensus > ElectionBound ? Consensus : ElectionBound;
 
     // After this time the others have excluded a node that is silent.
     public TimeSpan Exclusion => Token + Consensus;

@@ -16,7 +16,7 @@ internal sealed class World
     private World()
     {
         Story.Tell(Setup.ToString());
-        Cluster = new Cluster(Setup.Configuration);
+        Cluster = new Cluster(Setup.Configuration, Setup.FileOf);
         Cluster.LosesMessages = Chance.OneIn(4);
         if (Setup.HasElection && Chance.OneIn(3))
         {

@@ -27,7 +27,13 @@ internal sealed class ElectionLease : IAsyncDisposable
         _monitor = Monitors.Acquire(_key, () =>
         {
             QuorumMonitor monitor = new(
-                new() { Name = "election", Assurance = QuorumAssurance.Leased, Connection = options },
+                new()
+                {
+                    Name = "election",
+                    Assurance = QuorumAssurance.Leased,
+                    Connection = options,
+                    HasBoundedLease = true,
+                },
                 time,
                 MonitorConnection.Connector(configuration));
             monitor.Start();

@@ -3,7 +3,9 @@ namespace Quorum.Managed;
 // How long a lease runs, how often it is renewed, and how long a ring waits for the leases of nodes that it excludes.
 // All follow from the daemon's timeouts. Invariant: no node's lease is longer than any other node's wait, even while
 // the nodes notice a change of the timeouts one after the other.
-internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
+//
+// isBounded: for an election. The invariant then also holds between nodes that have different timeouts.
+internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time, bool isBounded = false)
 {
     // The timeouts are read about this often, even if no message comes back. So a reload shortens a lease in time.
     public static readonly TimeSpan TimeoutsEvery = TimeSpan.FromMilliseconds(500);
@@ -13,6 +15,10 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
 
     // After this time, all nodes have read a change of the timeouts.
     private static readonly TimeSpan Spread = TimeSpan.FromSeconds(30);
+
+    // No bounded lease is longer than this, and no bounded wait is shorter. It is the consensus timeout of three nodes
+    // at default timing, where the bound therefore costs nothing. All releases that share an election must agree on it.
+    private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(4380);
 
     private Moment? _readAt;
     private TimeSpan _shortest;
@@ -36,20 +42,29 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time)
     // The timeouts are known, and were read after the newest notification.
     public bool IsCurrent => _readAt is not null && Timing is not null;
 
-    public TimeSpan Lease => _shortest - margin;
+    public TimeSpan Lease => (IsShortened ? Bound : _shortest) - margin;
 
-    public TimeSpan Wait => _longest;
+    public TimeSpan Wait => isBounded && _longest < Bound ? Bound : _longest;
 
     // What a lease has left just before it is renewed, at the least.
     public TimeSpan? MinRemaining => Lease - Renewal;
 
-    // It does not depend on the margin, so all processes of a cluster send at the same moments.
+    // It does not depend on a user's margin, so all processes of a cluster send at the same moments. Only a lease that
+    // the bound has shortened can need more.
     public TimeSpan? MessageInterval => Renewal / 1.8;
 
-    // How old a lease can get on a healthy cluster. A pair is sent after 1.5 times token_retransmit. The rest is for
-    // its way, and allows for a token that is lost and sent again. During a change, the shorter lease keeps the quicker
-    // renewal, so that a grace which fits before and after a reload also fits in between.
-    private TimeSpan? Renewal => Timing is null ? null
+    private bool IsShortened => isBounded && _shortest > Bound;
+
+    // How old a lease can get on a healthy cluster. A lease that the bound has shortened is renewed early enough to
+    // leave a term all of its time, so that the bound lowers no limit of a grace or a step.
+    private TimeSpan? Renewal => IsShortened && UsualRenewal > Lease - ElectionRule.MaxRemaining
+        ? Lease - ElectionRule.MaxRemaining
+        : UsualRenewal;
+
+    // A pair is sent after 1.5 times token_retransmit. The rest is for its way, and allows for a token that is lost and
+    // sent again. During a change, the shorter lease keeps the quicker renewal, so that a grace which fits before and
+    // after a reload also fits in between.
+    private TimeSpan? UsualRenewal => Timing is null ? null
         : _shortestRetransmit > TimeSpan.Zero && _shortestRetransmit * 2.7 < _shortest * 0.6 ? _shortestRetransmit * 2.7
         : _shortest * 0.6;
 

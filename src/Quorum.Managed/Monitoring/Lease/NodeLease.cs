@@ -6,9 +6,10 @@ namespace Quorum.Managed;
 // Invariant: while a lease of this node runs, no leased monitor becomes Quorate in a ring without this node. A lease
 // runs for less than consensus from a time after which every member was still in the ring. In a ring that may exclude a
 // node, no leased monitor becomes Quorate before consensus has passed since the ring's members left the ring before.
-internal sealed class NodeLease(TimeSpan margin, TimeProvider time)
+// For an election (isBounded), LeaseTiming bounds both times.
+internal sealed class NodeLease(TimeSpan margin, TimeProvider time, bool isBounded = false)
 {
-    private readonly LeaseTiming _timing = new(margin, time);
+    private readonly LeaseTiming _timing = new(margin, time, isBounded);
     private RingWait _wait = new();
     private RingProof? _proof;
     private Moment? _provedAt;
