@@ -58,15 +58,13 @@ def test_new_cluster_and_new_node_leave_the_cluster_of_one_that_the_package_star
     until_alone(new)
     assert "node2" not in new.run("quorum nodes")
 
-    # An operator who starts the program too early is warned, and the warning's remedy works.
+    # A program that is started too early does not lead. Its error names the cure, and that cure works.
     new.run(f"systemctl start {program.unit}")
-    program.until_started(new)
-    new.until(f"journalctl -u {program.unit} | grep 'starting the command'")
-    assert new.journal(program.unit).count(f"warning: {warning()}") == 1
-    new.run(f"systemctl stop {program.unit}")
+    new.until(f"journalctl -u {program.unit} | grep 'that its package starts'")
+    assert program.history(new) == []
     new.run(manual.span(ADD, "systemctl restart"))
     until_members(new, "quorum nodes", " member ", 4)
     new.run(f"systemctl start {program.unit}")
     for node in cluster.nodes:
         node.until("quorum leaders billing | grep 'billing: node'")
-    assert [node.journal(program.unit).count(warning()) for node in cluster.nodes] == [0, 0, 0, 1]
+    assert "overlap" not in [event.what for event in program.events()]

@@ -25,9 +25,6 @@ public sealed class ClusterOfOneTests : CorosyncFixture
 
         await RefuseAsync(cluster, edit: "");
         Assert.That(await StatusAsync(cluster), Does.Contain(Words));
-        await using NodeProcess candidate = cluster.Node(1).StartUrgent(
-            QuorumCli.Command("exec", "--restart", "--leader", "billing", "--", "sleep", "infinity"));
-        await Wait.UntilAsync(() => candidate.Error.Contains(Words, StringComparison.Ordinal), "the warning");
     }
 
     // The other nodes have no votes, so the expected votes fit the list that is left.

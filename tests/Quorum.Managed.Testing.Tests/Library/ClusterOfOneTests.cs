@@ -1,88 +1,88 @@
-using System.Collections.Concurrent;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
-// What a candidate says on a node that is a cluster of its own.
+// A single node has a lease and a leader, unless it runs with the corosync.conf of Debian's package.
 [Category(Lane.Slow)]
 public sealed class ClusterOfOneTests : SimulatorFixture
 {
-    private const string Words = "a cluster of one node";
+    private const string Cure = "set a cluster_name of your own";
 
-    [Test]
-    public async Task Candidate_leads_and_warns_once_in_two_connections()
+    // A value without a type hides the key of the simulator.
+    private static CmapValue Deleted => default;
+
+    // A refused reload deletes the keys that the new file lacks, and the node's position.
+    [TestCase("debian", "127.0.0.1", false)]
+    [TestCase("debian", "127.0.0.1", true)]
+    [TestCase(null, "127.0.0.1", false)]
+    [TestCase("debian", null, true)]
+    [TestCase(null, null, true)]
+    public async Task Cluster_of_the_package_gives_no_lease(string? name, string? address, bool hasRefused)
     {
-        await using SimulatorGroup nodes = Start(new SimulatedCluster(1));
-        ConcurrentQueue<string> warnings = [];
-        await using LeaderElection election = Create(nodes, warnings);
-        SharedTerm first = await LeadAsync(election);
-        nodes.Cluster.Restart(1);
-        await PassUntilAsync(() => first.IsLost, "the end of the first term");
-        first.LeaveAndEndIfLast();
+        await using SimulatorGroup nodes = Start(1, name, address, hasRefused);
+        await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Leased);
+        await PassUntilAsync(() => monitor.Current.IsQuorate || monitor.Current.Error is not null, "an answer");
 
-        string[] said = await LeadAndListenAsync(election, nodes, warnings);
-        Assert.That(said, Has.One.Contains(Words));
-        Assert.That(election.Status.Failure, Is.Null);
+        QuorumSnapshot now = monitor.Current;
+        Assert.That(now.UnknownReason, Is.EqualTo(QuorumUnknownReason.LeaseUnavailable));
+        Assert.That(now.Error?.Message, Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("Live"));
+    }
+
+    [TestCase(1, "laptop", "127.0.0.1", QuorumAssurance.Leased)]
+    [TestCase(1, "debian", "10.0.0.1", QuorumAssurance.Leased)]
+    [TestCase(1, "debian", null, QuorumAssurance.Leased)]
+    [TestCase(3, "debian", "127.0.0.1", QuorumAssurance.Leased)]
+    [TestCase(1, "debian", "127.0.0.1", QuorumAssurance.Live)]
+    public async Task Other_clusters_and_live_monitors_are_quorate(
+        int count, string name, string? address, QuorumAssurance assurance)
+    {
+        await using SimulatorGroup nodes = Start(count, name, address);
+        await using QuorumMonitor monitor = Watch(nodes, assurance);
+        await PassUntilAsync(() => monitor.Current is { IsQuorate: true, IsExclusive: true }, "quorum");
     }
 
     [Test]
-    public async Task Warning_comes_beside_one_about_the_lease_duration()
+    public async Task Candidate_on_the_cluster_of_the_package_names_the_cure()
     {
-        await using SimulatorGroup nodes = Start(new SimulatedCluster(1));
-        ConcurrentQueue<string> warnings = [];
-        await using LeaderElection election = Create(nodes, warnings, seconds: 20);
-
-        string[] said = await LeadAndListenAsync(election, nodes, warnings);
-        Assert.That(said, Has.One.Contains(Words).And.One.Contains("may be too short"));
+        await using SimulatorGroup nodes = Start(1, "debian", "127.0.0.1");
+        await using ElectionLease lease = new(PatientOptions.At(nodes[1].Endpoint), Time);
+        await PassUntilAsync(() => lease.Current is not null || lease.Problem is not null, "an answer");
+        Assert.That(lease.Current, Is.Null);
+        Assert.That(lease.Problem?.Message, Does.Contain(Cure).And.Not.Contain("Pacemaker"));
     }
 
-    [TestCase(3, 1)]
-    [TestCase(1, 0)]
-    public async Task Node_that_leads_while_the_others_are_off_does_not_warn(int ownVotes, int otherVotes)
+    [Test]
+    public async Task Single_node_with_a_name_of_its_own_leads()
     {
-        SimulatedCluster cluster = new([new(1, ownVotes), new(2, otherVotes), new(3, otherVotes)]);
-        await using SimulatorGroup nodes = Start(cluster);
-        cluster.Leave(2);
-        cluster.Leave(3);
-        ConcurrentQueue<string> warnings = [];
-        await using LeaderElection election = Create(nodes, warnings);
-
-        Assert.That(await LeadAndListenAsync(election, nodes, warnings), Has.None.Contains(Words));
+        await using SimulatorGroup nodes = Start(1, "laptop", "127.0.0.1");
+        await using LeaderElection election =
+            new(Name, new() { Connection = PatientOptions.At(nodes[1].Endpoint) }, Time);
+        SharedTerm term = await PassUntilAsync(election.EnterTermAsync(null, CancellationToken.None), "a term");
+        term.LeaveAndEndIfLast();
     }
 
-    private static SimulatorGroup Start(SimulatedCluster cluster) =>
-        SimulatorGroup.Start(cluster, new() { TokenTimeout = TimeSpan.FromSeconds(10) });
-
-    private LeaderElection Create(SimulatorGroup nodes, ConcurrentQueue<string> warnings, int seconds = 60)
+    private static SimulatorGroup Start(int count, string? name, string? address, bool hasRefused = false)
     {
-        LeaderElection election = new(
-            Name,
-            new() { Connection = PatientOptions.At(nodes[1].Endpoint), LeaseDuration = TimeSpan.FromSeconds(seconds) },
-            Time);
-        election.Status.Warned += warnings.Enqueue;
-        return election;
-    }
-
-    private Task<SharedTerm> LeadAsync(LeaderElection election) =>
-        PassUntilAsync(election.EnterTermAsync(null, CancellationToken.None), "a term");
-
-    // Warnings keep their order. So when one has come that this method causes, all earlier ones have come too.
-    private async Task<string[]> LeadAndListenAsync(
-        LeaderElection election, SimulatorGroup nodes, ConcurrentQueue<string> warnings)
-    {
-        SharedTerm term = await LeadAsync(election);
-        try
+        SimulatorGroup nodes =
+            SimulatorGroup.Start(new SimulatedCluster(count), new() { TokenTimeout = TimeSpan.FromSeconds(10) });
+        nodes[1].SetKey("totem.cluster_name", name is null ? Deleted : CmapValue.Of(name));
+        nodes[1].SetKey("nodelist.node.0.ring0_addr", address is null ? Deleted : CmapValue.Of(address));
+        if (hasRefused)
         {
-            await using CpgConnection other = await CpgConnection.ConnectAsync(PatientOptions.At(nodes[1].Endpoint));
-            await other.JoinAsync(ElectionGroups.Candidates(Name));
-            await other.SendAsync(new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0).ToBytes());
-            await PassUntilAsync(() => warnings.Any(static one => one.Contains("disagree")), "the last warning");
-            return [.. warnings];
+            nodes[1].SetKey(ClusterConfiguration.OwnPosition, Deleted);
+            nodes[1].SetKey("config.reload_status", CmapValue.Of(7u));
         }
-        finally
-        {
-            term.LeaveAndEndIfLast();
-        }
+
+        return nodes;
+    }
+
+    private QuorumMonitor Watch(SimulatorGroup nodes, QuorumAssurance assurance)
+    {
+        QuorumConnectionOptions connection =
+            ServiceOptions.Of<QuorumConnectionOptions>(PatientOptions.At(nodes[1].Endpoint));
+        QuorumMonitor monitor = new(new() { Assurance = assurance, Connection = connection }, Time);
+        monitor.Start();
+        return monitor;
     }
 }

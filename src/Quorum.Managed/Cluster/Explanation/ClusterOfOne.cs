@@ -3,8 +3,8 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // Debian's package starts corosync with a file that lists one node. If the cluster's file is then copied without a
-// restart, that node stays quorate alone and elects a leader of its own. But a single node is a valid cluster too, so
-// an election and quorum status only name it.
+// restart, that node stays quorate alone. It gets no lease (ConfiguredVotes.IsOfPackage). Any other single node is a
+// valid cluster, so quorum status only names it.
 internal static class ClusterOfOne
 {
     // The remedy must not name a cluster's file: the last node of a lost cluster would lose quorum with the old one.

@@ -33,11 +33,6 @@ internal sealed class ElectionExplainer(
     {
         reports?.Fails(obstacle ?? lease.Problem);
         reports?.Waits(_wait.Reason, _wait.IsOrdinary);
-        if (lease.IsClusterOfOne)
-        {
-            reports?.WarnsOfOneNode();
-        }
-
         if (reports is not null && _warning is { } warning)
         {
             _warning = null;

@@ -52,10 +52,6 @@ internal sealed class ElectionLease : IAsyncDisposable
     public NeededDuration? NeededDuration =>
         Facts is { } facts ? new(facts.Timing, _monitor.Votes is { HasDevice: true }) : null;
 
-    // Whether this node is a cluster of its own. That is known with the first lease, and so before the first term.
-    public bool IsClusterOfOne =>
-        _monitor.Votes is { Nodes.Count: 1 } votes && Current is { } lease && ClusterOfOne.Is(votes, lease.Members);
-
     public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
 
     // Whether corosync's own answers show that this node cannot lead. A long LeaseDuration only bridges a time without
