@@ -13,6 +13,9 @@ internal sealed class ElectionSource(
     private ElectionMember? _member;
     private bool _isMemoryReported;
 
+    // The fencing token of this process's last term. A new member knows it only from other candidates or from the file.
+    private ulong _lastToken;
+
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         try
@@ -55,8 +58,10 @@ internal sealed class ElectionSource(
                 _member.ReportMemoryTo(ReportMemory);
             }
 
-            if (await _member.LeadAsync(candidacy, cancellationToken).ConfigureAwait(false) is { } term)
+            Candidacy next = candidacy with { TokenAbove = Math.Max(candidacy.TokenAbove, _lastToken) };
+            if (await _member.LeadAsync(next, cancellationToken).ConfigureAwait(false) is { } term)
             {
+                _lastToken = term.Token;
                 return term;
             }
         }
