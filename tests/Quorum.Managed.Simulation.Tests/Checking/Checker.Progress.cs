@@ -216,7 +216,8 @@ internal sealed partial class Checker
             || (process is ExecProcess exec && exec.AwakeSince > exec.Ended?.At)
             || (world.Pacemaker.HasStarted && _lastTerm?.Source == LeaderSource.Election)
             || (process.Monitor is not null && process.MonitorClient.Steady is null)
-            || (Leader is { LeaseDuration.Ticks: > 0 } leader && leader.Node.Daemon?.Totem.Ring != daemon.Totem.Ring)
+            || (Leader is { } leader && leader.Node.Daemon?.Totem.Ring != daemon.Totem.Ring
+                && (leader.LeaseDuration > TimeSpan.Zero || world.Setup.Raised.Has(leader.Node.Id)))
             || (process.Election is not null && Leader is null
                 && (_commands.Count > 0 || !world.Pacemaker.IsServedBy(process))))
         {
