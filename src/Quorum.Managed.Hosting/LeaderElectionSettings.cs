@@ -31,7 +31,7 @@ public sealed class LeaderElectionSettings
     /// the processes elect the leader, even if Pacemaker is running. Set or change it only while all nodes are members
     /// of the cluster, or two processes can lead at once. Must be greater than zero and at most ten minutes, or
     /// <see langword="null"/>. Defaults to <see langword="null"/>, which uses corosync's consensus timeout, but at most
-    /// 5 s. That timeout is 4.4 s on three nodes at default timing.
+    /// 4.4 s, which is that timeout on three nodes at default timing.
     /// </summary>
     /// <remarks>
     /// <para>

@@ -237,6 +237,9 @@ public sealed record QuorumMonitorOptions
     // each such program would have to wait for the daemon's timeouts.
     internal bool AsksOnce { get; init; }
 
+    // For an election, whose lease and wait do not depend on equal timeouts on all nodes: LeaseTiming.Bound.
+    internal bool HasBoundedLease { get; init; }
+
     internal TimeSpan EffectiveProbeInterval => ProbeInterval ?? MaxStaleness / 4;
 
     /// <summary>

@@ -19,7 +19,7 @@ internal sealed class CandidateArguments
         "--lease-duration",
         "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. For "
         + "example, 15s on three nodes keeps CMD running when another node dies. In return, replacing a dead leader "
-        + "takes longer. Default: corosync's consensus timeout, but at most 5s. A shorter value is raised to the "
+        + "takes longer. Default: corosync's consensus timeout, but at most 4.4s. A shorter value is raised to the "
         + "default. The maximum is 10m. To avoid two leaders, use the same value on all nodes. Set or change it "
         + "only while all nodes are members of the cluster. This option selects an election instead of Pacemaker, so "
         + "it cannot be combined with --leader-source pacemaker.",

@@ -27,7 +27,6 @@ internal sealed class ElectionStatus : IElectionReports
     private SharedTerm? _loggedEnd;
     private LeaderInfo? _leader;
     private NotLeadingException? _lastExplanation;
-    private bool _hasWarnedOfOneNode;
 
     public ElectionStatus(string election, TimeProvider time) => (_election, _time) = (election, time);
 
@@ -110,14 +109,6 @@ internal sealed class ElectionStatus : IElectionReports
     }
 
     public void Warns(string advice) => _log.RunOrPost(() => Warned?.Invoke(advice));
-
-    public void WarnsOfOneNode()
-    {
-        if (!Interlocked.Exchange(ref _hasWarnedOfOneNode, true))
-        {
-            Warns(ClusterOfOne.Warning);
-        }
-    }
 
     public void Waits(string? reason, bool isOrdinary = false)
     {

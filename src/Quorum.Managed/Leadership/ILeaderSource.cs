@@ -27,9 +27,6 @@ internal interface IElectionReports
 
     // A sentence for the log about a setting that works, but should be corrected.
     void Warns(string advice);
-
-    // Warns that this node is a cluster of its own. The call may be repeated, and is logged once.
-    void WarnsOfOneNode();
 }
 
 // The time for which this process leads. Any thread may use it at any time.

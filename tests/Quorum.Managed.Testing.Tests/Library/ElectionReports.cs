@@ -22,8 +22,4 @@ internal sealed class ElectionReports(Action<Exception?>? failed = null) : IElec
     public void Warns(string advice)
     {
     }
-
-    public void WarnsOfOneNode()
-    {
-    }
 }
