@@ -307,6 +307,7 @@ internal sealed partial class Checker
             : known.Election != process.Election.Name ? " names another election"
             : known.Source == LeaderSource.Pacemaker && !process.FollowsPacemaker
                 && Says(process.Error, "Source to Pacemaker") ? null
+            : process.FollowsPacemaker && !world.Pacemaker.HasStarted && Says(process.Error, "Start Pacemaker") ? null
             : (process.Error ?? process.ReadError) is { } error ? $" has an old error: {error.Message}"
             : null;
     }

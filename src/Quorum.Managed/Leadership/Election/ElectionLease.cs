@@ -83,7 +83,7 @@ internal sealed class ElectionLease : IAsyncDisposable
             {
                 return Refuse(
                     $"corosync.conf has {nodes} nodes, and 'two_node: 1' is left over. To elect a leader, delete that "
-                    + "line on all nodes, and run 'corosync-cfgtool -R'");
+                    + "line on all nodes, and run 'corosync-cfgtool -R' on one node");
             }
 
             QuorumSnapshot now = _monitor.Current;
