@@ -42,7 +42,10 @@ public sealed class LeaderHealthCheck : IHealthCheck
 
         // Current comes first, because it ends a term that has lapsed during a pause of this process.
         bool leads = _election.Current is not null;
-        LeaderInfo? leader = _election.Leader;
+
+        // Work is stopped one grace before its term ends, and Leader still names this process in between.
+        bool hasStopped = !leads && _election is LeaderElection { HoldsElectedTerm: true };
+        LeaderInfo? leader = hasStopped ? null : _election.Leader;
         Exception? error = _election.Error;
 
         // That a term has ended, or that none begins, is no failure of this process.

@@ -32,7 +32,7 @@ public sealed class HostingTests : HostFixture
         await host.StopAsync();
         Assert.That(monitor.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.Stopped));
         await LoggedAsync("Quorate in ring 1.d with members 1, 2, 3");
-        await LoggedAsync("Inquorate in ring 3.11 with members 3, left ");
+        await LoggedAsync("Inquorate in ring 3.11 with members 3, left []");
     }
 
     // The members that are known then are those of before the loss.
@@ -50,7 +50,7 @@ public sealed class HostingTests : HostFixture
         Daemon.Tell(new NodeListChanged(alone, members, NodeList.Empty, left));
         await LoggedAsync("Inquorate, corosync has yet to report the new membership");
         Daemon.Tell(new QuorumChanged(false, alone, members));
-        await LoggedAsync("Inquorate in ring 3.11 with members 3, left 1, 2");
+        await LoggedAsync("Inquorate in ring 3.11 with members 3, left [1, 2]");
         await host.StopAsync();
     }
 

@@ -22,7 +22,7 @@ public sealed class ModelV0Tests : HostFixture
         await WaitAsync(monitor, snapshot => snapshot.State == QuorumState.Inquorate);
         await host.StopAsync();
         await LoggedAsync("Quorate in ring sequence 13 with members 1, 2, 3");
-        await LoggedAsync("Membership changed to ring sequence 17 with members 1, 2, joined , left 3");
-        await LoggedAsync("Inquorate in ring sequence 21 with members 1, left 2");
+        await LoggedAsync("Membership changed to ring sequence 17 with members 1, 2, joined [], left [3]");
+        await LoggedAsync("Inquorate in ring sequence 21 with members 1, left [2]");
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quorum.Managed.Testing;
 using Quorum.Managed.Tests;
 using Quorum.Managed.TestSupport;
@@ -28,6 +29,27 @@ public sealed class StoppedLeaderTests
         term.LeaveAndEndIfLast();
 
         Assert.That(named, Is.Null);
+    }
+
+    // Two jobs keep their term in turn: each enters it again after it has stopped, and waits there for a renewal.
+    [Test]
+    public async Task Health_check_does_not_name_a_process_that_keeps_its_term_but_has_stopped_its_work()
+    {
+        SuspendableTimeProvider time = new();
+        FakeLeaderSource source = new();
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
+        await using LeaderElection election = new("billing", options, time, (_, _, _) => source);
+        _ = source.Give(1, time.Now() + (2 * Second));
+        SharedTerm term = await Wait.ForAsync(election.EnterTermAsync(null, CancellationToken.None));
+        await Wait.UntilAsync(() => election.Leader is not null, "the notice");
+
+        LeaderHealthCheck check = new(election);
+        HealthCheckResult result = await check.CheckHealthAsync(new() { Registration = new("a", check, null, null) });
+        term.LeaveAndEndIfLast();
+
+        Assert.That(result.Status, Is.EqualTo(HealthStatus.Unhealthy));
+        Assert.That(result.Description, Is.EqualTo("Nobody is known to lead billing."));
     }
 
     // The test keeps the term, as a second job does that is slower to stop. So the first job enters it again.
