@@ -8,7 +8,8 @@ namespace Quorum.Managed.Gateway;
 internal sealed record ListenAddress(string? SocketPath, IPEndPoint? EndPoint)
 {
     private const string UnixPrefix = "unix:";
-    private const string Syntax = "write unix:/PATH, ADDRESS:PORT or a port alone, which is 127.0.0.1:PORT.";
+    private const string Syntax = "write unix:/PATH, ADDRESS:PORT or a port alone, which is 127.0.0.1:PORT. "
+        + "ADDRESS must be an IP address, with brackets for IPv6, as in [fd00::1]:9764.";
 
     // sun_path with its NUL.
     private const int LongestPath = 107;

@@ -38,7 +38,8 @@ public sealed class LeaderElectionSettings
     /// The value must be <see langword="null"/> if <see cref="Source"/> is <see cref="LeaderSource.Pacemaker"/>.
     /// </para>
     /// <para>
-    /// Use the same value in all processes.
+    /// Use the same value in all processes. If two processes have different values, and one of them starts or
+    /// reconnects during a partition, both can lead.
     /// </para>
     /// <para>
     /// For help with choosing a value, see <see cref="LeaderElectionOptions.LeaseDuration"/>.
@@ -90,8 +91,8 @@ public sealed class LeaderElectionSettings
     /// <summary>
     /// How long the library waits before it ends the process, when the leader's work fails to stop after leadership is
     /// lost. Defaults to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>. For an
-    /// infinite delay, write <c>"never"</c> as the value in a configuration file. The work can then keep running while
-    /// another leader takes over.
+    /// infinite delay, write <c>"never"</c> as the value in a configuration file. With a longer delay than the default,
+    /// the work can keep running while another leader takes over.
     /// </summary>
     /// <remarks>
     /// <para>

@@ -196,8 +196,8 @@ public sealed class QuorumMonitorSettings
     /// <summary>
     /// How long the library waits before it ends the process, when work fails to stop after quorum is lost. Defaults to
     /// 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>. For an infinite delay, write
-    /// <c>"never"</c> as the value in a configuration file. The work can then keep running while another node takes
-    /// over.
+    /// <c>"never"</c> as the value in a configuration file. With a longer delay than the default, the work can keep
+    /// running while another node takes over.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -211,8 +211,8 @@ public sealed class QuorumMonitorSettings
     /// </para>
     /// <para>
     /// When the host shuts down normally, the work may keep running beyond its grace period, until the host's
-    /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if quorum is lost or the lease is
-    /// about to end.
+    /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if quorum is lost. With
+    /// <see cref="RunWhileQuorateOptions.Strict"/>, it also begins when the lease is about to end.
     /// </para>
     /// <para>
     /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake

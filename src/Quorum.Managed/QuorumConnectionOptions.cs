@@ -70,8 +70,8 @@ public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
     /// </list>
     /// <para>
     /// If corosync's configuration service (cmap) cannot be reached, the library cannot tell corosync 2.x from newer
-    /// versions. Connecting then fails even with this option. To skip that version check, set
-    /// <see cref="AssumeModelV1"/>.
+    /// versions. Connecting then fails even with this option. <see cref="AssumeModelV1"/> skips that version check. Set
+    /// it only if you know that corosync is version 3 or newer, because it can crash corosync 2.x.
     /// </para>
     /// </remarks>
     public bool? FallBackToV0 { get; init; }

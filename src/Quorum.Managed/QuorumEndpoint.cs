@@ -58,8 +58,9 @@ public sealed record QuorumEndpoint
     /// </description></item>
     /// </list>
     /// <para>
-    /// In a user namespace that does not map root, root looks like any other unmapped user. At the abstract socket, a
-    /// process in such a namespace therefore trusts every unmapped user.
+    /// In a user namespace that does not map root, root looks like any other unmapped user. A process in such a
+    /// namespace trusts an unmapped user only if that server proves that it is root, which needs the abstract socket
+    /// and shared memory.
     /// </para>
     /// </remarks>
     public static QuorumEndpoint Automatic { get; } = new("automatic",

@@ -217,8 +217,8 @@ public sealed record QuorumMonitorOptions
     /// <summary>
     /// How long the library waits before it ends the process with exit code 1, if the work of
     /// <see cref="QuorumMonitor.RunWhileQuorateAsync"/> has outlived its grace period and runs without quorum. Defaults
-    /// to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>, with which the work can
-    /// keep running while another node takes over.
+    /// to 1 s. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/>. With a longer delay than
+    /// the default, the work can keep running while another node takes over.
     /// </summary>
     /// <remarks>
     /// <para>

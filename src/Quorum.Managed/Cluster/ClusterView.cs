@@ -140,10 +140,16 @@ public sealed record ClusterView
     /// <exception cref="ArgumentException">An option is out of range or otherwise invalid.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <remarks>
+    /// <para>
+    /// The timeouts in the options apply separately to each attempt to connect and to each request, so they can add up
+    /// if corosync hangs. To limit the time of the whole call, use a cancellation token.
+    /// </para>
+    /// <para>
     /// If you pass a <see cref="QuorumConnectionOptions"/>, its <see cref="QuorumConnectionOptions.Model"/>,
     /// <see cref="QuorumConnectionOptions.FallBackToV0"/> and <see cref="QuorumConnectionOptions.AssumeModelV1"/> apply
     /// to the connection to the quorum service. All other properties that a derived type adds to
     /// <see cref="CorosyncConnectionOptions"/> are ignored.
+    /// </para>
     /// </remarks>
     public static async ValueTask<ClusterView> ReadAsync(
         CorosyncConnectionOptions? options = null, CancellationToken cancellationToken = default)
