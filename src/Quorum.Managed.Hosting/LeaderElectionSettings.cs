@@ -102,20 +102,13 @@ public sealed class LeaderElectionSettings
     /// <para>
     /// Cancelled work first gets its grace period (<see cref="RunWhileLeaderOptions.Grace"/>) to stop. If it keeps
     /// running, this delay begins, and the host shuts down. If the work is still running after the delay, the library
-    /// ends the process with exit code 1.
+    /// ends the process with exit code 1. If Pacemaker chose the leader, Pacemaker waits for the work to stop, and by
+    /// default fences the node if that takes too long.
     /// </para>
     /// <para>
     /// When the host shuts down normally, the work may keep running beyond its grace period, until the host's
     /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if leadership is lost or about to end.
-    /// </para>
-    /// <para>
-    /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake
-    /// election or an in-process simulator.
-    /// </para>
-    /// <para>
-    /// With an infinite delay, the library only stops the host. Until the process exits, an elected leader's work can
-    /// then run at the same time as the next leader's work. If Pacemaker chose the leader, Pacemaker waits for the work
-    /// to stop, and by default fences the node if that takes too long.
+    /// For debuggers and tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
     public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;

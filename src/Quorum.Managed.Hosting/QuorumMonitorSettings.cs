@@ -212,15 +212,8 @@ public sealed class QuorumMonitorSettings
     /// <para>
     /// When the host shuts down normally, the work may keep running beyond its grace period, until the host's
     /// <c>ShutdownTimeout</c> has passed. The delay begins only then, or earlier if quorum is lost. With
-    /// <see cref="RunWhileQuorateOptions.Strict"/>, it also begins when the lease is about to end.
-    /// </para>
-    /// <para>
-    /// While a debugger is attached, the library does not end the process. The same applies in tests that use a fake
-    /// monitor or an in-process simulator.
-    /// </para>
-    /// <para>
-    /// With an infinite delay, the library only stops the host. Until the process exits, the work can then keep running
-    /// without quorum while another node takes over.
+    /// <see cref="RunWhileQuorateOptions.Strict"/>, it also begins when the lease is about to end. For debuggers and
+    /// tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
     public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;

@@ -111,21 +111,12 @@ public sealed record QuorumMonitorOptions
     /// <remarks>
     /// <para>
     /// Normally leave this <see langword="null"/>. After a hang or a pause, corosync can report quorum although the
-    /// other nodes have continued without it. By default, the monitor handles that according to its assurance:
+    /// other nodes have continued without it. By default, the monitor handles that according to its assurance. See
+    /// "After corosync has stalled" in docs/settings.md in the repository.
     /// </para>
-    /// <list type="bullet">
-    /// <item><description>
-    /// <see cref="QuorumAssurance.Live"/> trusts corosync if corosync's statistics show no recent pause. Without
-    /// statistics, it waits for corosync's totem token timeout plus its consensus timeout plus 1 s. If it cannot read
-    /// those timeouts either, it waits for 30 s.
-    /// </description></item>
-    /// <item><description><see cref="QuorumAssurance.Leased"/> waits only for a lease.</description></item>
-    /// <item><description><see cref="QuorumAssurance.None"/> does not wait.</description></item>
-    /// </list>
     /// <para>
-    /// If you set a value, a fixed wait replaces the check of the statistics. The wait applies when corosync answers
-    /// again after a silence longer than <see cref="MaxStaleness"/>. Until it ends, the monitor does not report
-    /// <see cref="QuorumState.Quorate"/>. Zero turns the wait off. A monitor that uses leases still needs a lease.
+    /// If you set a value, a fixed wait replaces the check of corosync's statistics of pauses. The wait applies when
+    /// corosync answers again after a silence longer than <see cref="MaxStaleness"/>.
     /// </para>
     /// <para>Setting a value has two risks:</para>
     /// <list type="bullet">

@@ -29,12 +29,7 @@ public sealed record RunWhileQuorateOptions
     /// <para>
     /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an
     /// upper limit and cannot be infinite. On three nodes with corosync's default timeouts, it must be shorter than
-    /// 1.9 s.
-    /// </para>
-    /// <para>
-    /// If you leave this property unset with <see cref="Strict"/>, a grace period that fits is chosen for you. It is
-    /// 10 s if the limit allows that, and otherwise half the limit. Reading the property does not show the chosen
-    /// value, and still returns 10 s.
+    /// 1.9 s. The default always fits. See "Grace and steps" in docs/timing.md in the repository.
     /// </para>
     /// </remarks>
     public TimeSpan Grace
