@@ -91,8 +91,8 @@ internal sealed record CommandHost(TextWriter Out, TextWriter Error)
         exitCode,
         isAnswer: true);
 
-    // For check and status, which health checks run: they end also when nobody reads. isAnswer: whether the output is
-    // the answer, and not the exit code alone.
+    // For check and status, which health checks run: they end even if nobody reads. isAnswer: whether the output is the
+    // answer, and not the exit code alone.
     public int WriteInTime(Action<TextWriter> write, int exitCode, bool isAnswer) =>
         ReportLostOutput(TryWrite(write, isAnswer ? AnswerTimeout : MessageTimeout), exitCode, isAnswer);
 

@@ -130,8 +130,9 @@ internal static class QuorumCommand
             "  64     The command line is invalid, or its options cannot work here.\n" +
             "         For example, --grace is too long for the lease, or\n" +
             "         Pacemaker denies access with --pacemaker. With --leader or\n" +
-            "         --strict, also if exec knows that it cannot stop CMD, as with\n" +
-            $"         docker or sudo. {UnstoppableCommand.Variable}=1 allows that.\n" +
+            "         --strict, exec also refuses a CMD that it knows it cannot\n" +
+            "         stop, such as docker or sudo. To allow that, set\n" +
+            $"         {UnstoppableCommand.Variable}=1.\n" +
             "  125    One of CMD's processes could not be killed.\n" +
             "  126    CMD could not be run.\n" +
             "  127    CMD was not found.\n" +

@@ -56,7 +56,7 @@ internal sealed record PacemakerAnswer(PacemakerOutcome Outcome, PacemakerView? 
         PacemakerOutcome.Answered => null,
     };
 
-    // The same for a command. Null also if the cluster has no Pacemaker, because then nothing is missing.
+    // The same for a command. It is also null if the cluster has no Pacemaker, because then nothing is missing.
     public string? Note => Outcome switch
     {
         PacemakerOutcome.NotInstalled or PacemakerOutcome.NotRunning or PacemakerOutcome.Refused =>

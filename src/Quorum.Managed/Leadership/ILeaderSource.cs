@@ -74,8 +74,8 @@ internal interface ILeaderTerm
     // lead again.
     ValueTask EndAsync(bool staysCandidate);
 
-    // The socket that keeps this process in the leader's group. While it is open in any process, others see this
-    // process in the group, even after its death. A process that works for this one holds a copy, and lets go when it
-    // has ended. Null if there is none.
+    // The socket that keeps this process in the leader's group. While any process has the socket open, the other
+    // candidates see this process in the group, even after this process has died. exec's guard holds a copy until the
+    // command has ended, so that nobody else leads before then. Null if there is no such socket.
     SafeHandle? GroupSocket => null;
 }

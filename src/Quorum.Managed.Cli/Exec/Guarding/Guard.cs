@@ -123,7 +123,7 @@ internal sealed unsafe class Guard(
         }
     }
 
-    // Keeps a descriptor open until nothing of the command is left, also when exec is killed before. Others learn from its
+    // Keeps a descriptor open until nothing of the command is left, even if exec is killed first. Others learn from its
     // end that they may act.
     public void Hold(int descriptor)
     {

@@ -20,8 +20,9 @@ internal sealed class ElectionMember : IAsyncDisposable
     // process that wants to lead again calls LeadAsync at once.
     private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(1);
 
-    // If a late lease has stopped the work and the term still runs, this process stays in the group only if the term
-    // has lasted longer than this. So a process whose leases come late again and again leaves the lead to another one.
+    // If the lease is renewed late, the work can be stopped although the term still runs. After a term that has lasted
+    // longer than this, the process stays in the group to lead again. After a shorter term it leaves the group, so that
+    // a process whose renewals are often late hands leadership to another one.
     private static readonly TimeSpan ShortestSteadyTerm = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
@@ -200,8 +201,9 @@ internal sealed class ElectionMember : IAsyncDisposable
         }
     }
 
-    // The work of the term has ended, and this process no longer wants to lead. Returns whether it may stay in the
-    // group: others may lead already, because the term had run out, or because it was given up for a new one.
+    // Withdraws this process as a candidate after the work of the term has ended. staysCandidate: the work was stopped
+    // only because the term was about to end, so the caller will ask to lead again. Returns whether this process may
+    // stay in the group. It may if the term no longer holds the others back, because it has run out or was given up.
     public bool EndCandidacy(ElectionTerm term, bool staysCandidate)
     {
         lock (_lock)
@@ -260,7 +262,8 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             await RenewalThread.Leave();
 
-            // The group is disposed first, and each of the three even if a step before it fails.
+            // These are disposed in reverse order, so the group is first. All three are disposed even if LoseTerm or
+            // one of the disposals throws.
             await using ConfiguredAsyncDisposable lease = _lease.ConfigureAwait(false);
             using ElectionMemory memory = _memory;
             await using ConfiguredAsyncDisposable group = _group.ConfigureAwait(false);

@@ -119,9 +119,10 @@ internal sealed class ElectionMemory : IDisposable
     private static uint? OwnerOf(string path) =>
         FileCalls.Status(path, out FileStatus status) == 0 ? status.Owner : null;
 
-    // Moves the highest numbers of all records into the first record, and then cuts off the others. A stored file
-    // can hold many records, and the highest numbers can be in any of them. Save writes only the first record, so this
-    // is needed only when the file is opened.
+    // A record has two numbers: the election's clock and the highest fencing token. A stored file can hold many
+    // records, and the highest value of each number can be in any of them. This method writes those two values into the
+    // first record, and then cuts off the others. Save writes only the first record, so this is needed only when the
+    // file is opened.
     private void MergeRecords(SafeFileHandle file)
     {
         byte[] buffer = new byte[16 * 1024];

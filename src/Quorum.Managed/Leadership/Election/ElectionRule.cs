@@ -70,7 +70,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     // For each node, until when a process that is gone may still have been leading.
     private readonly Dictionary<NodeId, Moment> _gone = [];
 
-    // Until when a process may still have been leading if it ended before this process could hear of it.
+    // A leader may have ended in a ring that this node was not in, so that this process never heard of it. This is the
+    // time by which the term of any such leader is over.
     private Moment _goneBefore;
 
     // This process's messages that have not come back yet, in order: when each was sent, and in which ring.
