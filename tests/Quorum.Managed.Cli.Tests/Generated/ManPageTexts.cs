@@ -52,9 +52,11 @@ internal static class ManPageTexts
         "quorum-wait" => ("wait until this node has quorum",
         [
             ("quorum wait --timeout 5m", "Wait for at most 5 minutes, for example after a reboot."),
-            ("quorum wait --leader cron-leader --timeout 1m --quiet && /usr/local/bin/backup.sh",
+            ("quorum wait --leader cron-leader --timeout 2m --quiet && "
+                + "quorum exec --leader backup --lease-duration 15s --timeout 2m -- /usr/local/bin/backup.sh",
                 "In a crontab of each node: run the job on the node where the service quorum-leader@cron-leader leads. "
-                + "The timeout leaves time to replace a leader that has just died."),
+                + "The timeout leaves time to replace a leader that has just died. exec keeps two runs from "
+                + "overlapping."),
         ]),
         "quorum-exec" => ("run a command only while this node has quorum",
         [

@@ -15,12 +15,14 @@ public sealed class CronJobTests : DefaultTimingFixture
 
     // The nodes share this machine's /dev/shm, where a real election may have the page's name.
     private static readonly string Name = $"cron-test-{Environment.ProcessId}";
+    private static readonly string JobName = $"cron-job-{Environment.ProcessId}";
     private static readonly string TooShort = $"too-short-{Environment.ProcessId}";
 
     [OneTimeTearDown]
     public void DeleteMemory()
     {
         File.Delete("/dev/shm/quorum_managed.election." + Name);
+        File.Delete("/dev/shm/quorum_managed.election." + JobName);
         File.Delete("/dev/shm/quorum_managed.election." + TooShort);
     }
 
@@ -42,6 +44,24 @@ public sealed class CronJobTests : DefaultTimingFixture
         await RunCronAsync([.. nodes.Where(node => node != leader)]);
     }
 
+    // Two nodes get this far if the leader of the service changes while the job runs.
+    [Test]
+    public async Task Second_run_begins_only_when_the_first_has_ended()
+    {
+        await using NodeProcess first = Cluster.Node(1).StartUrgent(JobOfPage("echo runs; read line"));
+        await first.ReadUntilAsync(static line => line == "runs", Wait.Bound);
+        await using NodeProcess second = Cluster.Node(2).StartUrgent(JobOfPage("echo runs"));
+        await using NodeProcess third = Cluster.Node(3).StartUrgent(JobOfPage("echo runs", "--timeout", "10s"));
+
+        CommandResult gaveUp = await third.WaitAsync(Wait.Bound);
+        Assert.That(gaveUp.Output, Is.Empty);
+        Assert.That(gaveUp.ExitCode, Is.EqualTo(1), gaveUp.Error);
+        Assert.That(second.TryReadLine(), Is.Null);
+
+        await first.WriteLineAsync("end");
+        await second.ReadUntilAsync(static line => line == "runs", Wait.Bound);
+    }
+
     // A token timeout of 300 ms leaves no time to stop a command.
     [Test]
     public async Task Job_runs_nowhere_if_the_timeouts_are_too_short_for_a_leader()
@@ -59,6 +79,15 @@ public sealed class CronJobTests : DefaultTimingFixture
 
     private static string Line(string file, string start) => File.ReadLines(Path.Combine(Repository.Root, file))
         .Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..];
+
+    // The second half of the page's line, with a script in place of the job. The last value of an option counts.
+    private static string[] JobOfPage(string script, params string[] options) =>
+    [
+        Quorum,
+        .. Line("docs/exec.md", Schedule).Split(" && quorum ")[1].Split(" -- ")[0].Split(' ')
+            .Select(static word => word == "backup" ? JobName : word),
+        .. options, "--", "sh", "-c", script,
+    ];
 
     // Returns the node on which the job ran. The others would wait out their minute, so they are ended.
     private async Task<int> RunCronAsync(int[] nodes)
