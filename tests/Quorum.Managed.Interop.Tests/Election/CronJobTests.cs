@@ -48,10 +48,13 @@ public sealed class CronJobTests : DefaultTimingFixture
     [Test]
     public async Task Second_run_begins_only_when_the_first_has_ended()
     {
-        await using NodeProcess first = Cluster.Node(1).StartUrgent(JobOfPage("echo runs; read line"));
+        // Another test kills a node of the fixture's cluster.
+        await using CorosyncCluster cluster =
+            await CorosyncCluster.StartAsync(new() { Nodes = 3, DefaultTiming = true });
+        await using NodeProcess first = cluster.Node(1).StartUrgent(JobOfPage("echo runs; read line"));
         await first.ReadUntilAsync(static line => line == "runs", Wait.Bound);
-        await using NodeProcess second = Cluster.Node(2).StartUrgent(JobOfPage("echo runs"));
-        await using NodeProcess third = Cluster.Node(3).StartUrgent(JobOfPage("echo runs", "--timeout", "10s"));
+        await using NodeProcess second = cluster.Node(2).StartUrgent(JobOfPage("echo runs"));
+        await using NodeProcess third = cluster.Node(3).StartUrgent(JobOfPage("echo runs", "--timeout", "10s"));
 
         CommandResult gaveUp = await third.WaitAsync(Wait.Bound);
         Assert.That(gaveUp.Output, Is.Empty);
