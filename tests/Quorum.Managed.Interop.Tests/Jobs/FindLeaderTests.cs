@@ -3,8 +3,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests.Jobs;
 
 /// <summary>
-/// docs/recipes.md, "Send requests to the leader", "Ask whether this process leads", "Choose or move the leader" and
-/// "Alert when nobody leads", with HAProxy and Prometheus.
+/// docs/recipes.md, "Send requests to the leader", "Ask whether this process leads" and "Choose or move the leader",
+/// and docs/prometheus.md, "Alert when nobody leads", with HAProxy and Prometheus.
 /// </summary>
 public sealed class FindLeaderTests : JobFixture
 {
@@ -77,9 +77,11 @@ public sealed class FindLeaderTests : JobFixture
     public async Task Alert_fires_while_nobody_leads()
     {
         string rules = Path.Combine(Repository.Root, "deploy/prometheus/quorum.rules.yml");
+        string page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/prometheus.md"));
+        string shown = page.Split("```yaml\n")[1].Split("```")[0];
         Assert.That(
             await File.ReadAllTextAsync(rules),
-            Does.Contain(RecipePage.Block("yaml").TrimEnd().Replace("\n", "\n      ", StringComparison.Ordinal)));
+            Does.Contain(shown.TrimEnd().Replace("\n", "\n      ", StringComparison.Ordinal)));
         string[] program = await ProgramAsync();
         await using JobCluster nodes = await JobCluster.StartAsync();
         nodes.StartGateways();
