@@ -3,7 +3,9 @@ using NUnit.Framework.Internal;
 
 namespace Quorum.Managed;
 
-/// <summary>tests/lanes.txt loses no test. Each test project compiles this file, and checks its own lanes.</summary>
+/// <summary>
+/// tests/runner/lanes.txt loses no test. Each test project compiles this file, and checks its own lanes.
+/// </summary>
 [Category(Lane.Quick)]
 public sealed class LaneTests
 {
@@ -18,7 +20,7 @@ public sealed class LaneTests
     {
         Row[] table =
         [
-            .. File.ReadAllText(Path.Combine(Folder, "lanes.txt")).Replace("\\\n", "", StringComparison.Ordinal)
+            .. File.ReadAllText(Path.Combine(Folder, "runner/lanes.txt")).Replace("\\\n", "", StringComparison.Ordinal)
                 .Split('\n').Where(static line => line is [not ('#' or '['), ..])
                 .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
                 .Select(static words => new Row(words[0], words[1], words[2].Split(','), words[3..])),
@@ -38,7 +40,8 @@ public sealed class LaneTests
                 .Select(static test => $"{test.FullName} has no lane"),
             .. own.Where(row => !Array.Exists(tests, row.Selects)).Select(static row => $"{row.Name} has no test"),
         ];
-        Assert.That(problems, Is.Empty, "Change tests/lanes.txt. The suite ci must have each test that is not Rare.");
+        Assert.That(
+            problems, Is.Empty, "Change tests/runner/lanes.txt. The suite ci must have each test that is not Rare.");
     }
 
     private static IEnumerable<ITest> WithParents(ITest test) =>

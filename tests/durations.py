@@ -21,7 +21,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-import harness
+sys.path.append(str(Path(__file__).resolve().parent / "runner"))
+import harness  # noqa: E402
 
 # It uses its whole grace. Each run has a file with its start, its last write and the time of SIGTERM.
 JOB = """

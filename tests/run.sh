@@ -15,13 +15,16 @@ cd "$(dirname "$0")/.." || exit
     echo "tests: this script needs Linux. On this system, run: dotnet test tests/Quorum.Managed.Desktop.Tests" >&2
     exit 2
 }
-# shellcheck source=tests/lanes.sh
-. tests/lanes.sh
+# shellcheck source=tests/runner/lanes.sh
+. tests/runner/lanes.sh
 
 names=() new_seed=$((RANDOM << 15 | RANDOM))
 for argument; do
     case $argument in
-    -h | --help) { sed -n '2,/^set /s/^#/#/p' tests/run.sh; echo; cat tests/lanes.txt; } | sed -E 's/^# ?//'; exit ;;
+    -h | --help)
+        { sed -n '2,/^set /s/^#/#/p' tests/run.sh; echo; cat tests/runner/lanes.txt; } | sed -E 's/^# ?//'
+        exit
+        ;;
     --all)
         names+=(ci builds mutants faults clusters versions nodes old-nodes containers former)
         export QUORUM_CHECKS=1 QUORUM_SEED=${QUORUM_SEED:-$new_seed}

@@ -1,4 +1,4 @@
-# Each suite of tests/lanes.txt, on a machine of its own. This has never run: see deploy/README.md.
+# Each suite of tests/runner/lanes.txt, on a machine of its own. This has never run: see deploy/README.md.
 name: All tests
 on:
   schedule:

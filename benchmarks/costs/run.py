@@ -28,7 +28,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path.append(str(ROOT / 'tests'))
+sys.path.append(str(ROOT / 'tests/runner'))
 import harness  # type: ignore  # noqa: E402
 
 TRIES = 4

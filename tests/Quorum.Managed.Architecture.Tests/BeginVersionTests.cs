@@ -23,7 +23,7 @@ public sealed class BeginVersionTests
         await RunAsync(
             $"""
             (cd "$1" && cp --parents *.md *.props deploy/*.sh docs/*.md samples/*/*.csproj samples/*/*.md \
-                src/*/*.json src/*/*.md tests/harness.py "$0")
+                src/*/*.json src/*/*.md tests/runner/harness.py "$0")
             git init
             git config user.name test
             git config user.email test@example.com
@@ -77,7 +77,8 @@ public sealed class BeginVersionTests
     {
         string release = (await RunAsync("git rev-parse --short=8 HEAD")).Trim();
         await RunAsync($"echo '{NextPatch}-rc.1 0' >>deploy/released.txt; git commit -am Candidate; {Begin}");
-        Assert.That(await RunAsync("cat tests/harness.py"), Does.Contain($"\nFORMER = '{release}'  # {Released},"));
+        Assert.That(
+            await RunAsync("cat tests/runner/harness.py"), Does.Contain($"\nFORMER = '{release}'  # {Released},"));
     }
 
     [TestCase("README.md", "Quorum.Managed VERSION had a fault.")]
@@ -106,7 +107,7 @@ public sealed class BeginVersionTests
         await RunAsync($"{Begin}; git add .; git restore --source HEAD .");
         CommandResult failed = await TryAsync($"mv tests away; {Begin}");
         Assert.That(failed.ExitCode, Is.EqualTo(1));
-        Assert.That(failed.Error, Does.Contain("cannot change tests/harness.py"));
+        Assert.That(failed.Error, Does.Contain("cannot change tests/runner/harness.py"));
         await RunAsync($"mv away tests; {Begin}; git diff --exit-code");
     }
 

@@ -4,7 +4,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// The shared election, the comparison of faults and the upgrade of the packages start from FORMER in tests/harness.py.
+/// The shared election, the comparison of faults and the upgrade of the packages start from FORMER in
+/// tests/runner/harness.py.
 /// With an older commit there, they would pass without trying the upgrade that users make.
 /// </summary>
 [Category(Lane.Rare)]
@@ -18,10 +19,12 @@ public sealed partial class PreviousReleaseTests
         string[] previous = File.ReadLines($"{Repository.Root}/deploy/released.txt")
             .Select(static line => line.Split(' '))
             .Last(static line => line[0] != Build.Version && !line[0].Contains('-', StringComparison.Ordinal));
-        string commit = Former().Match(PackageFeed.Read("tests/harness.py")).Value;
+        string commit = Former().Match(PackageFeed.Read("tests/runner/harness.py")).Value;
         string sources = await PackageFeed.RunAsync("git", "-C", Repository.Root, "rev-parse", $"{commit}:src");
         Assert.That(
-            sources.Trim(), Is.EqualTo(previous[1]), $"set FORMER in tests/harness.py to the commit of {previous[0]}");
+            sources.Trim(),
+            Is.EqualTo(previous[1]),
+            $"set FORMER in tests/runner/harness.py to the commit of {previous[0]}");
     }
 
     [GeneratedRegex(@"(?<=\nFORMER = ')\w+")]

@@ -2,13 +2,15 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Architecture.Tests;
 
-/// <summary>tests/install-packages.sh on a machine that has MySQL and little else, with a stand-in for apt.</summary>
+/// <summary>
+/// tests/runner/install-packages.sh on a machine that has MySQL and little else, with a stand-in for apt.
+/// </summary>
 public sealed class TestPackagesTests
 {
     private const string Script =
         """
         cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT
-        cp "$0/tests/install-packages.sh" .
+        cp "$0/tests/runner/install-packages.sh" .
         ln -s $(type -P bash flock grep sed) .
         ln -s "$(type -P true)" mysql
         cat >apt-get <<END

@@ -22,7 +22,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'runner'))
 from harness import FORMER, ROOT, check_out, cluster, fail, output, private_cluster  # noqa: E402
 
 ELECTION = 'two-releases'

@@ -13,7 +13,7 @@ if [[ ! -x $wine || $(uname -m) != x86_64 ]]; then
     exit
 fi
 
-# As deep as any other output, because LaneTests finds tests/lanes.txt from there.
+# As deep as any other output, because LaneTests finds tests/runner/lanes.txt from there.
 project=tests/Quorum.Managed.Desktop.Tests
 folder=$project/bin/Wine/net10.0
 dotnet publish $project -r win-x64 --self-contained -o $folder --artifacts-path artifacts/wine -v quiet -nologo \

@@ -25,7 +25,7 @@ internal sealed class Worker : IDisposable
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            // tests/lanes.sh delays the optimizer, for processes that soon end. A worker computes for minutes.
+            // tests/runner/lanes.sh delays the optimizer, for processes that soon end. A worker computes for minutes.
             Environment = { ["DOTNET_TC_CallCountingDelayMs"] = "0" },
         })!;
     }

@@ -26,7 +26,7 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1]))
+sys.path.append(str(HERE.parents[1] / 'runner'))
 from harness import FORMER, PROJECT, ROOT, build, check_out, cluster, fail, output, private_cluster
 
 TRIES = 3

@@ -3,7 +3,7 @@
 # its last fencing token in such a file. A test gives its election a name that no real one has, and deletes the file. So
 # a file that is left shows a test that might write into the file of a real election.
 #
-#   tests/own-shm.sh COMMAND..
+#   tests/runner/own-shm.sh COMMAND..
 #
 # Without the right to mount, the command shares /dev/shm with other programs, whose files say nothing about the tests.
 set -uo pipefail

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How tests/run.sh builds, runs and reports the lanes of tests/lanes.txt.
+# How tests/run.sh builds, runs and reports the lanes of tests/runner/lanes.txt.
 declare -A at_once project with words made
 lanes=() results=artifacts/tests interrupted='' used=0 ticks=$(getconf CLK_TCK)
 # shellcheck disable=SC2162 # a backslash continues a row
@@ -8,7 +8,7 @@ while read name second third rest; do
     \[*) at_once[${name//[][]/}]=$second ;;
     */*) lanes+=("$name") project[$name]=$second with[$name]=" ${third//,/ } " words[$name]=$rest ;;
     esac
-done <tests/lanes.txt
+done <tests/runner/lanes.txt
 
 # After "su", root's PATH lacks the folders of the daemons, which dpkg needs too.
 PATH+=:/usr/sbin:/sbin
@@ -76,7 +76,7 @@ prepare() { # SUITE LANE..
     [[ ${made[$solution]-} ]] || limited "${settings[@]}" dotnet build $solution -c Release -v quiet -nologo \
         -p:RunAnalyzers=$analyzers ${QUORUM_RESTORED:+--no-restore} >"$results/build.log" 2>&1 &
     build=$!
-    if ! tests/install-packages.sh $packages && [[ ${QUORUM_CHECKS-} == 1 ]]; then
+    if ! tests/runner/install-packages.sh $packages && [[ ${QUORUM_CHECKS-} == 1 ]]; then
         echo "FAILED: the packages for the suite $1 could not be installed."
         wait_for_jobs
         return 1
@@ -129,7 +129,7 @@ run_lane() { # LANE
         static-arm64) export QUORUM_TEST_COMMAND=$PWD/artifacts/$setting/quorum; tests+=' !NotWithArm64Binary' ;;
         gateway) export QUORUM_TEST_GATEWAY=$PWD/artifacts/gateway/quorum-gateway ;;
         libquorum) export QUORUM_TEST_LIBQUORUM=$PWD/artifacts/libquorum/libquorum.so.5 ;;
-        private) place=(tests/private.sh) ;;
+        private) place=(tests/runner/private.sh) ;;
         disguised)
             folder=bin/Disguised/net10.0
             tests/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net10.0,"$folder"} >"$log" 2>&1 ||
@@ -158,7 +158,8 @@ run_lane() { # LANE
             "tests/$name/$folder/$name.dll" ${tests:+--filter "$tests"})
     fi
     SECONDS=0
-    limited "$mark" tests/own-shm.sh env "${command[@]}" >"$log" 2>&1 || problem="ended with exit code $?: see $log"
+    limited "$mark" tests/runner/own-shm.sh env "${command[@]}" >"$log" 2>&1 ||
+        problem="ended with exit code $?: see $log"
     [[ $problem != *' 124:'* ]] || problem="reached its time limit: see $log"
     [[ ! $interrupted ]] || problem='did not finish'
     end_leftovers "$mark" >>"$log" || problem=${problem:-left processes behind}
@@ -232,7 +233,8 @@ report_skipped() { # LANE..
     [[ ! $reasons ]] || echo "$reasons"
     echo "To run them, be root in a virtual machine or a privileged container, and run:"
     # The suite quick installs only what most of its tests need.
-    [[ " ${again[*]}" != *' quick/'* || $reasons != *'not installed'* ]] || echo "    tests/install-packages.sh ci"
+    [[ " ${again[*]}" != *' quick/'* || $reasons != *'not installed'* ]] ||
+        echo "    tests/runner/install-packages.sh ci"
     echo "    tests/run.sh ${again[*]}"
 }
 

@@ -2,10 +2,10 @@
 # Runs a command as if the clone, the .NET SDK and TMPDIR were in a folder that only root can enter, with a blank in its
 # name and umask 077. It uses mounts that only the command sees, and copies nothing. Run it in the clone's top folder.
 #
-#   tests/private.sh COMMAND..
+#   tests/runner/private.sh COMMAND..
 set -euo pipefail
 if ! reason=$(unshare --mount true 2>&1); then
-    # In the words of the test runner, which tests/lanes.sh reads.
+    # In the words of the test runner, which tests/runner/lanes.sh reads.
     printf '  Skipped %s\n  Error Message:\n   needs root to make namespaces (%s)\n' "$0" "$reason"
     [[ ${QUORUM_CHECKS-} != 1 ]]
     exit

@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 FORMER = 'ad276911'  # 0.9.9, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">

@@ -3,7 +3,7 @@
 # not root, or without apt-get. A test whose package is missing is skipped with the reason, or fails with
 # QUORUM_CHECKS=1. If apt refuses a package, the others are installed, and the exit code is 1.
 #
-#   tests/install-packages.sh quick|ci|all      for the suite quick, for .ci/run, or for all suites
+#   tests/runner/install-packages.sh quick|ci|all      for the suite quick, for .ci/run, or for all suites
 #
 # The tests start their own daemons. So the units of new packages are neither started nor left enabled, and no other
 # unit is stopped or restarted.
