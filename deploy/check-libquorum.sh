@@ -19,9 +19,9 @@ trap '[[ -z $simulator ]] || { kill "$simulator" 2>/dev/null; wait "$simulator";
 cp "$1" "$work/libquorum.so.5"
 imports=$(nm --dynamic --undefined-only --format=just-symbols "$1") || fail "$1 is no library"
 new=$(comm -23 <(cut -d @ -f 1 <<<"$imports" | sort -u) \
-    <(sed 's/#.*//' "$root/tests/native/libquorum_imports.txt" | xargs -n 1 | sort -u) | xargs)
-[[ -z $new ]] || fail "$1 imports $new. See tests/native/libquorum_imports.txt"
-cc -O2 -pthread -o "$work/guest" "$root/tests/native/libquorum_guest.c" "$work/libquorum.so.5" ||
+    <(sed 's/#.*//' "$root/tests/rigs/native/libquorum_imports.txt" | xargs -n 1 | sort -u) | xargs)
+[[ -z $new ]] || fail "$1 imports $new. See tests/rigs/native/libquorum_imports.txt"
+cc -O2 -pthread -o "$work/guest" "$root/tests/rigs/native/libquorum_guest.c" "$work/libquorum.so.5" ||
     fail "the test program cannot be built. Debian: apt-get install gcc libquorum-dev"
 
 quorum=${2:-$work/quorum}
@@ -34,6 +34,6 @@ simulator=$!
 # Each case depends on something that .NET does not promise.
 for case in signals process_stays_as_it_was finalize_in_destructors forks little_data no_address_space_left; do
     output=$(LD_LIBRARY_PATH=$work timeout 600 "$work/guest" "$case" 2>&1) ||
-        fail "$1 fails the case $case of tests/native/libquorum_guest.c, with exit code $?: $output"
+        fail "$1 fails the case $case of tests/rigs/native/libquorum_guest.c, with exit code $?: $output"
     echo "check-libquorum: $case: ok"
 done

@@ -15,7 +15,7 @@ public abstract class NativeFixture
     private PrivateNetwork _network = null!;
 
     /// <summary>
-    /// tests/native/quorum_client.c, compiled.
+    /// tests/rigs/native/quorum_client.c, compiled.
     /// </summary>
     protected static string ClientPath
     {

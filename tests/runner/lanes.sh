@@ -132,14 +132,14 @@ run_lane() { # LANE
         private) place=(tests/runner/private.sh) ;;
         disguised)
             folder=bin/Disguised/net10.0
-            tests/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net10.0,"$folder"} >"$log" 2>&1 ||
-                { record "$1" "lacks its assemblies: see $log"; return; }
+            tests/rigs/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net10.0,"$folder"} \
+                >"$log" 2>&1 || { record "$1" "lacks its assemblies: see $log"; return; }
             ;;
         socket) export QUORUM_TEST_IPC=socket ;;
-        musl) export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/versions/musl-cc.sh} ;;
+        musl) export MUSL_BIT_CC=${MUSL_BIT_CC-$PWD/tests/rigs/versions/musl-cc.sh} ;;
         *)
             # shellcheck disable=SC2086 # "trixie-pacemaker" becomes two arguments
-            limited tests/versions/make-root.sh ${setting/-/ } >"$log" ||
+            limited tests/rigs/versions/make-root.sh ${setting/-/ } >"$log" ||
                 { record "$1" "lacks the root directory of $setting"; return; }
             QUORUM_TEST_CHROOT=$(<"$log") && export QUORUM_TEST_CHROOT
             [[ $setting == *-* ]] || tests+=" !NotWithOtherReleases !NotWith${setting^}"

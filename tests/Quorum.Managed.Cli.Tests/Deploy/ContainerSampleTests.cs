@@ -5,8 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Cli.Tests;
 
 /// <summary>
-/// The files of samples/Container, and the pages' lines for containers. tests/nodes runs them, but neither with SELinux
-/// nor with Podman 4.
+/// The files of samples/Container, and the pages' lines for containers. tests/rigs/nodes runs them, but neither with
+/// SELinux nor with Podman 4.
 /// </summary>
 public sealed partial class ContainerSampleTests
 {

@@ -5,7 +5,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>
-/// The quorum command in sandboxes that are built like containers (tests/sandbox). A node of a cluster plays the host.
+/// The quorum command in sandboxes that are built like containers (tests/rigs/sandbox). A node of a cluster plays the
+/// host.
 /// </summary>
 [Category(Lane.StaticBinary)]
 [NotWith(Surroundings.OtherReleases, "It tests what is around the client, not the daemon.")]

@@ -3,8 +3,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>
-/// A root directory whose C library is musl, with the command in /q. tests/versions/make-musl-root.sh makes it once for
-/// all tests.
+/// A root directory whose C library is musl, with the command in /q. tests/rigs/versions/make-musl-root.sh makes it
+/// once for all tests.
 /// </summary>
 internal static class MuslRoot
 {
@@ -24,7 +24,7 @@ internal static class MuslRoot
         string lane = Path.GetFileName(Environment.GetEnvironmentVariable("QUORUM_TEST_LANE")) ?? "by-hand";
         string folder = Path.Combine(Repository.Root, "artifacts", "musl", lane);
         await using NodeProcess build = NodeProcess.Start(
-            ["bash", Path.Combine(Repository.Root, "tests", "versions", "make-musl-root.sh"), folder],
+            ["bash", Path.Combine(Repository.Root, "tests", "rigs", "versions", "make-musl-root.sh"), folder],
             [],
             keepOutput: true);
         build.CloseInput();

@@ -14,10 +14,10 @@ public static class LibquorumFiles
 
     public static string Library => Folder + "/libquorum.so.5";
 
-    /// <summary>tests/native/libquorum_calls.c, linked with corosync's library.</summary>
+    /// <summary>tests/rigs/native/libquorum_calls.c, linked with corosync's library.</summary>
     public static string Calls => Folder + "/calls";
 
-    /// <summary>tests/native/libquorum_guest.c. It finds our library without LD_LIBRARY_PATH.</summary>
+    /// <summary>tests/rigs/native/libquorum_guest.c. It finds our library without LD_LIBRARY_PATH.</summary>
     public static string Guest => Folder + "/guest";
 
     /// <summary>The command, with our library in place of corosync's.</summary>
@@ -60,5 +60,5 @@ public static class LibquorumFiles
         }
     }
 
-    public static string Source(string name) => Path.Combine(Repository.Root, "tests/native", name);
+    public static string Source(string name) => Path.Combine(Repository.Root, "tests/rigs/native", name);
 }

@@ -6,7 +6,7 @@ namespace Quorum.Managed.Interop.Tests.Libquorum;
 
 /// <summary>
 /// Our libquorum.so.5 is a good guest in a program that knows nothing of .NET. The cases are the functions of
-/// tests/native/libquorum_guest.c.
+/// tests/rigs/native/libquorum_guest.c.
 /// </summary>
 /// <remarks>With QUORUM_LONG=100, the test for leaks makes 100,000 connections and a million calls.</remarks>
 [Category(Lane.Libquorum)]

@@ -6,8 +6,8 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Interop.Tests;
 
 /// <summary>
-/// A client that stops, or is killed, between two instructions while it sends a request. tests/native/step.c stops the
-/// statically linked command there. Other clients ask the daemon meanwhile.
+/// A client that stops, or is killed, between two instructions while it sends a request. tests/rigs/native/step.c stops
+/// the statically linked command there. Other clients ask the daemon meanwhile.
 /// </summary>
 [Category(Lane.StaticBinary)]
 public sealed class FrozenClientTests : CorosyncFixture

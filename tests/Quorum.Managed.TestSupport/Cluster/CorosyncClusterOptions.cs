@@ -71,8 +71,9 @@ public sealed record CorosyncClusterOptions
     public IReadOnlyList<string> KeepDirectories { get; init; } = [];
 
     /// <summary>
-    /// A root directory that tests/versions/make-root.sh made: its corosync and its tools run in the nodes. Defaults to
-    /// the environment variable QUORUM_TEST_CHROOT. So any test can run on another release. Null is this machine's own.
+    /// A root directory that tests/rigs/versions/make-root.sh made: its corosync and its tools run in the nodes.
+    /// Defaults to the environment variable QUORUM_TEST_CHROOT. So any test can run on another release. Null is this
+    /// machine's own.
     /// </summary>
     public string? Chroot { get; init; } = Environment.GetEnvironmentVariable("QUORUM_TEST_CHROOT");
 

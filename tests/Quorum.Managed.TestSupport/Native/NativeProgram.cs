@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Quorum.Managed.TestSupport;
 
-/// <summary>A C program of tests/native, compiled when a test needs it.</summary>
+/// <summary>A C program of tests/rigs/native, compiled when a test needs it.</summary>
 public static class NativeProgram
 {
     /// <summary>

@@ -1,7 +1,7 @@
 namespace Quorum.Managed.TestSupport;
 
 /// <summary>
-/// tests/native/witness.c, the command of exec's tests: it prints each signal that it gets, and cannot miss one.
+/// tests/rigs/native/witness.c, the command of exec's tests: it prints each signal that it gets, and cannot miss one.
 /// </summary>
 public static class Witness
 {

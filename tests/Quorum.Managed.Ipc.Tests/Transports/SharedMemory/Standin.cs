@@ -3,7 +3,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Ipc.Tests;
 
-// tests/native/standin.c as a process, and the rings that it makes.
+// tests/rigs/native/standin.c as a process, and the rings that it makes.
 internal sealed class Standin : IDisposable
 {
     // Instead of a delay: each answer comes when the client has marked its wait for it.

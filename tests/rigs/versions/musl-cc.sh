@@ -3,7 +3,7 @@
 # headers and the library of the directory that make-root.sh makes. trixie has musl 1.2.5, whose semaphores are others
 # than those of Debian bookworm's 1.2.3.
 #
-#   tests/versions/musl-cc.sh [arguments of gcc]
+#   tests/rigs/versions/musl-cc.sh [arguments of gcc]
 set -euo pipefail
 root=$("$(dirname "$0")/make-root.sh" trixie)
 musl=$(uname -m)-linux-musl

@@ -1,5 +1,5 @@
 # The sandboxes source this file. Each sandbox script is a container built by hand. It runs as root in a node of
-# tests/cluster, which plays the host (cluster exec K tests/sandbox/a-host-network.sh). For each step it prints a line
+# tests/cluster, which plays the host (cluster exec K tests/rigs/sandbox/a-host-network.sh). For each step it prints a line
 # "# what" and the output of the quorum command.
 #
 # QUORUM names the command, for example "dotnet /path/quorum.dll". Default: quorum.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes the root folder from which tests/nodes/machines boots its nodes, and prints its path.
+# Makes the root folder from which tests/rigs/nodes/machines boots its nodes, and prints its path.
 #
-#   tests/nodes/make-image.sh RELEASE    bookworm or trixie
+#   tests/rigs/nodes/make-image.sh RELEASE    bookworm or trixie
 #
 # The folder is /var/tmp/quorum-machines/RELEASE, about 800 MB. It is kept for the next run: remove it yourself, also to
 # get newer packages. Needs root, the network and mmdebstrap. QUORUM_DEBIAN_MIRROR names another mirror.

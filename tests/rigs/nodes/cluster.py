@@ -7,7 +7,7 @@ import threading
 import time
 from pathlib import Path
 
-REPOSITORY = Path(__file__).resolve().parents[2]
+REPOSITORY = Path(__file__).resolve().parents[3]
 _work = tempfile.TemporaryDirectory(prefix="quorum-nodes-", dir="/var/tmp")
 WORK = Path(_work.name)
 BUILT = WORK / "built"
@@ -105,7 +105,7 @@ class Cluster:
         self.shared = Path(self.machines("shared"))
 
     def machines(self, *words, **options):
-        return run("tests/nodes/machines", *words, MACHINES=self.name, **options)
+        return run("tests/rigs/nodes/machines", *words, MACHINES=self.name, **options)
 
     def boot(self, count=3, packages=("quorum-managed",)):
         self.machines("up", str(count))

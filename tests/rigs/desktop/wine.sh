@@ -4,7 +4,7 @@
 # Needs Debian's wine64, and a NuGet feed for .NET's runtime for Windows. "dotnet test" hangs under Wine, so the tests
 # are published as a program, with NUnit's own runner.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 wine=/usr/lib/wine/wine64
 if [[ ! -x $wine || $(uname -m) != x86_64 ]]; then
     echo "wine: needs x86-64 and Debian's package wine64" >&2

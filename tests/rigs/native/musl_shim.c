@@ -1,6 +1,6 @@
 // What glibc's builds of libstdc++ and libgcc want of glibc and musl lacks. With it, under the name of glibc's loader,
 // .NET's programs for musl run on a root directory that has Debian's musl and Debian's libstdc++. See
-// tests/versions/make-musl-root.sh.
+// tests/rigs/versions/make-musl-root.sh.
 #include <locale.h>
 #include <stddef.h>
 #include <sys/random.h>

@@ -4,7 +4,7 @@
 # The runtime comes from Microsoft's packages on your NuGet feeds, and is kept in artifacts. The tests are the
 # assemblies for net10.0, as our packages are.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 version=11.0.0
 root=$PWD/artifacts/dotnet-$version
 frameworks=(Microsoft.NETCore.App Microsoft.AspNetCore.App)

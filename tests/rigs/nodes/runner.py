@@ -64,7 +64,7 @@ def main(words):
         sys.exit("nodes: these words leave no case")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: interrupted.set())
-    run("tests/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
+    run("tests/rigs/nodes/make-image.sh", os.environ["RELEASE"], timeout=None)
     # Before any cluster runs, because a compiler keeps all processors busy.
     builds.make_packages(with_gateway=not all(name.startswith("container") for name in names))
     if any(name.startswith("dotnet") for name in names):

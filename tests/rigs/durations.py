@@ -3,8 +3,8 @@
 job was stopped, and how long after the fault it ran again. Exits with 1 if two jobs ran at once, or if a fencing token
 did not grow. Needs root, corosync and nftables. LeaderFaultTests has the faults of the leader itself.
 
-    tests/durations.py others 30 15s artifacts/static/quorum
-    tests/durations.py loss 10 30s artifacts/static/quorum --nodes 5
+    tests/rigs/durations.py others 30 15s artifacts/static/quorum
+    tests/rigs/durations.py loss 10 30s artifacts/static/quorum --nodes 5
 
 The variables of tests/cluster apply, with corosync's timing as the default.
 """
@@ -21,7 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-sys.path.append(str(Path(__file__).resolve().parent / "runner"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "runner"))
 import harness  # noqa: E402
 
 # It uses its whole grace. Each run has a file with its start, its last write and the time of SIGTERM.

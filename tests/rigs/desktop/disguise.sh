@@ -2,7 +2,7 @@
 # Copies a project's output, and makes our assemblies in the copy believe that they do not run on Linux. Their calls of
 # OperatingSystem.IsLinux become calls of IsMacOS, whose name is as long. So the product needs no switch for its tests.
 #
-#   tests/desktop/disguise.sh FOLDER COPY
+#   tests/rigs/desktop/disguise.sh FOLDER COPY
 set -euo pipefail
 [[ $# == 2 && -d $1 ]] || { echo "usage: $0 FOLDER COPY    (FOLDER: the output of Desktop.Tests)" >&2; exit 64; }
 mkdir -p "$2"

@@ -42,7 +42,7 @@ def start_engine(node, engine):
 def make_dotnet_images():
     """Saves localhost/billing three times: with the sample's program, and with a slow one for each kind of leader."""
     sample = builds.copy_leader_sample()
-    slow = (REPOSITORY / "tests/nodes/SlowLeader.cs").read_text()
+    slow = (REPOSITORY / "tests/rigs/nodes/SlowLeader.cs").read_text()
     sources = {"sample": (sample / "Program.cs").read_text(), "elected": slow, "pacemaker": builds.with_pacemaker(slow)}
     assert manual.block(PAGE, "COPY nuget.config") == (sample / "Dockerfile").read_text()
     cluster = Cluster(f"test-{os.getpid()}-images")

@@ -2,7 +2,7 @@
 # Makes a root directory with corosync of another Debian release or machine, and prints its path. tests/cluster runs the
 # daemons and the tools of that directory when CLUSTER_CHROOT names it. It also has the release's musl, for musl-cc.sh.
 #
-#   tests/versions/make-root.sh bookworm|bullseye|trixie|sid [arm64|pacemaker]
+#   tests/rigs/versions/make-root.sh bookworm|bullseye|trixie|sid [arm64|pacemaker]
 #
 # With "pacemaker" it has the release's Pacemaker too, for tests/pacemaker/cluster.
 #

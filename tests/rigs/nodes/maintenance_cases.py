@@ -53,7 +53,7 @@ def test_leader_of_pacemaker_finishes_in_each_step(cluster):
     program = Program(cluster, UNIT).enable(options("--leader-source pacemaker"))
     hand_over_in_each_step(program)
 
-    ssh = 'ssh() { tests/nodes/machines on "${1#node}" sh -c "${*:2}"; }\n'
+    ssh = 'ssh() { tests/rigs/nodes/machines on "${1#node}" sh -c "${*:2}"; }\n'
     run("bash", "-c", ssh + manual.block(PAGE, "for node in"), MACHINES=cluster.name, timeout=3 * BOUND)
     cluster.until_whole()
     program.leader()

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Makes a root directory for a container whose C library is musl, with the quorum command published for musl in /q.
 #
-#   tests/versions/make-musl-root.sh DIRECTORY
+#   tests/rigs/versions/make-musl-root.sh DIRECTORY
 #
 # It has Debian's musl, and Debian's libstdc++ and libgcc, which want a few functions of glibc from
-# tests/native/musl_shim.c. Needs musl-tools (Debian: apt-get install musl-tools) and the .NET SDK.
+# tests/rigs/native/musl_shim.c. Needs musl-tools (Debian: apt-get install musl-tools) and the .NET SDK.
 set -euo pipefail
 fail() { echo "make-musl-root: $*" >&2; exit 1; }
 
 root=$(realpath -m "${1:?give a directory}")
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 command -v musl-gcc >/dev/null || fail "musl-gcc is missing. Debian: apt-get install musl-tools"
 rm -rf "$root"
 mkdir -p "$root"/{lib,q,tmp,proc,dev,sys,etc,run,var}
@@ -25,4 +25,4 @@ for library in libstdc++.so.6 libgcc_s.so.1; do
     cp -L "$(gcc -print-file-name=$library)" "$root/lib/"
 done
 musl-gcc -D_GNU_SOURCE -shared -fPIC -nostdlib -Wl,-soname,ld-linux-x86-64.so.2 \
-    -o "$root/lib/ld-linux-x86-64.so.2" tests/native/musl_shim.c
+    -o "$root/lib/ld-linux-x86-64.so.2" tests/rigs/native/musl_shim.c
