@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Microsoft.Win32.SafeHandles;
 using Quorum.Managed.Ipc.Interop;
 
 namespace Quorum.Managed;
@@ -7,8 +6,6 @@ namespace Quorum.Managed;
 // Checks what is at a path that the user gave, before the program listens or writes there.
 internal static class GivenPath
 {
-    private const int NoSuchDevice = 6; // ENXIO
-
     // Whether nothing is at the path yet, or a file that can be read and written at any position. If a program wrote
     // its state to a disk or a pipe, it would destroy data or hang, and .NET does not distinguish these from a file.
     public static bool MayBePlainFile(string path) =>
@@ -41,17 +38,6 @@ internal static class GivenPath
         }
     }
 
-    // A socket is the only kind of file that cannot be opened.
-    private static bool IsSocket(string path)
-    {
-        try
-        {
-            using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite);
-            return false;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return e.HResult == NoSuchDevice;
-        }
-    }
+    private static bool IsSocket(string path) =>
+        FileCalls.Status(Path.GetFullPath(path), out FileStatus status) == 0 && status.Type == FileType.Socket;
 }
