@@ -28,6 +28,19 @@ public sealed class ExecDockerTests : ExecFixture
         Assert.That(end.Error.Split('\n'), Has.Exactly(options is "" ? 0 : 1).Contain("Docker"));
     }
 
+    // Some scripts lock themselves, so that only one of them runs.
+    [Test]
+    public async Task Script_that_another_process_has_locked_is_read()
+    {
+        await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
+        string script = await ScriptAsync("billing", "#!/bin/sh\nexec $FOLDER/docker run --rm billing\n");
+        await using FileStream locked = new(script, FileMode.Open, FileAccess.Read, FileShare.None);
+        await using NodeProcess exec = InShell("PATH=$PATH:$FOLDER exec $QUORUM --strict billing");
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(64), end.Error);
+        Assert.That(end.Error, Does.Contain("Docker's client"));
+    }
+
     // As in the entrypoint of PostgreSQL's image. A file that cannot be executed is no client.
     [Test]
     public async Task Script_that_only_mentions_a_client_which_is_not_installed_runs([Values] bool hasPlainFile)
