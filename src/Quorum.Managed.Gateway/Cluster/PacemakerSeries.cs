@@ -8,9 +8,6 @@ namespace Quorum.Managed.Gateway;
 // its dashboards and alerts work. They are made while an answer of crm_mon is read, and written once for all scrapes.
 internal sealed class PacemakerSeries
 {
-    // Pacemaker's infinity.
-    private const double Infinity = 1_000_000;
-
     private static readonly string[] NodeStates =
         ["online", "standby", "standby_onfail", "maintenance", "pending", "unclean", "shutdown", "expected_up"];
 
@@ -26,14 +23,7 @@ internal sealed class PacemakerSeries
     public string? LastChange { get; private set; }
 
     // A number, or +INFINITY. 0 if it is neither.
-    public static double Score(string? text) => text?.TrimStart('+') switch
-    {
-        "INFINITY" => double.PositiveInfinity,
-        "-INFINITY" => double.NegativeInfinity,
-        var number => double.TryParse(number, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out double score)
-            ? score
-            : 0,
-    };
+    public static double Score(string? text) => Cib.Score(text) ?? 0;
 
     // Takes one element of crm_mon's answer.
     public void Read(string section, XmlReader reader)
@@ -57,7 +47,7 @@ internal sealed class PacemakerSeries
                 string id = Text(reader, "id");
                 double count = Score(reader.GetAttribute("fail-count"));
                 Gauge("fail_count", "How often a resource has failed on a node.", "node", "resource")
-                    .WithLabels(_node, id).Set(count >= Infinity ? double.PositiveInfinity : count);
+                    .WithLabels(_node, id).Set(count >= Cib.Infinity ? double.PositiveInfinity : count);
                 Gauge("migration_threshold", "After how many failures a resource leaves a node.", "node", "resource")
                     .WithLabels(_node, id).Set(Score(reader.GetAttribute("migration-threshold")));
                 break;

@@ -25,11 +25,14 @@ internal static class Cib
     public static IEnumerable<XElement> Constraints(XElement root) => root.DescendantsAndSelf("constraints").Elements();
 
     // Null if the attribute is missing or is no score.
-    public static double? Score(this XElement element) => element.Text("score").Trim() switch
+    public static double? Score(this XElement element) => Score(element.Text("score"));
+
+    // Null if the text is no score. The word INFINITY stays infinite, because the gateway's metrics show it as +Inf.
+    public static double? Score(string? text) => text?.Trim() switch
     {
-        "INFINITY" or "+INFINITY" => Infinity,
-        "-INFINITY" => -Infinity,
-        var text => Number(text),
+        "INFINITY" or "+INFINITY" => double.PositiveInfinity,
+        "-INFINITY" => double.NegativeInfinity,
+        var number => Number(number),
     };
 
     public static double? Number(string? text) =>
