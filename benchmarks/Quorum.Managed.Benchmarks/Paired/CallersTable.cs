@@ -27,7 +27,8 @@ internal static class CallersTable
 
     private static IEnumerable<string> Situations =>
         from priority in DaemonPriority.All
-        from load in ((int Threads, Load Beside)[])[(8, Load.None), (8, Load.One), (8, Load.Four), (64, Load.None)]
+        from load in ((int Threads, Load Beside)[])
+            [(8, Load.None), (8, Load.One), (8, Load.Four), (8, Load.Sixteen), (64, Load.None)]
         select Situation(priority, load.Threads, load.Beside);
 
     public static string Situation(DaemonPriority priority, int threads, Load beside) =>
@@ -64,5 +65,7 @@ internal static class CallersTable
         public static Load One { get; } = new(1, " beside a busy process");
 
         public static Load Four { get; } = new(4, " beside four busy processes");
+
+        public static Load Sixteen { get; } = new(16, " beside sixteen busy processes");
     }
 }

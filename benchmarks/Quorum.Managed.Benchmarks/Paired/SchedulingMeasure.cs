@@ -46,6 +46,7 @@ internal static class SchedulingMeasure
         {
             await RunBesideAsync(priority, CallersTable.Load.One);
             await RunBesideAsync(priority, CallersTable.Load.Four);
+            await RunBesideAsync(priority, CallersTable.Load.Sixteen);
         }
 
         async Task RunBesideAsync(DaemonPriority priority, CallersTable.Load load)
