@@ -15,8 +15,10 @@ if [[ ${1-} != [0-9]* || ${2-} != [1-9]* ]]; then
     exit 0
 fi
 
+mutants=false
+[[ ${3-} != --plant ]] || mutants=true
 echo "Building the simulation" >&2
-if ! output=$(dotnet build "$project" -c Release -v q -nologo -p:RunAnalyzers=false 2>&1); then
+if ! output=$(dotnet build "$project" -c Release -v q -nologo -p:RunAnalyzers=false -p:Mutants=$mutants 2>&1); then
     echo "$output" >&2
     exit 2
 fi

@@ -3,7 +3,7 @@
 # one of the controlled Interlocked, Monitor, Thread and so on, which the compiler prefers to the runtime's. The lock
 # statement becomes a using statement. Mutants are copies with one more replacement.
 #
-#   instrument.sh DIRECTORY [true]    with "true" it writes the mutants too; otherwise it only checks their text
+#   instrument.sh DIRECTORY [true]    with "true" it writes the mutants too; otherwise it does not look at them
 set -euo pipefail
 # In a Turkish locale, the range from a to z lacks the letter i.
 export LC_ALL=C
@@ -22,7 +22,10 @@ loss=("$src"/Quorum.Managed/Acting/{EndAlarm,IActingPeriod,TokenCanceller,LossTh
 mkdir -p "$target"
 declare -A real written
 
-stale() { echo "instrument.sh: the mutant $*" >&2; exit 1; }
+stale() {
+    echo "instrument.sh: error: the mutant $*. Give it the new text of the sources in $PWD/instrument.sh." >&2
+    exit 1
+}
 
 controlled() { # FILE
     sed -E -e 's/lock \((\w+)\)$/using (Exclusive.Enter(\1))/' \
@@ -46,13 +49,12 @@ copy() { # GROUP NAME [FILE FROM TO]    FROM and TO are for sed
     local -n files=${group,,}
     local -A mutated=()
     if [[ $name != Real ]]; then
+        [[ $with_mutants == true ]] || return 0
         mutated[$3]=$(sed -zE "s~$4~$5~" <<<"${real[$3]-}")
         [[ ${mutated[$3]} != "${real[$3]-}" ]] || stale "$name changes nothing in $3"
-        # The compiler sees a mutant only in the suite mutants, but a rename must not wait for that.
         while read -r word; do
             grep -qw "$word" "${files[@]}" Control/*.cs || stale "$name uses $word, which the sources do not have"
         done < <(grep -oE '[A-Za-z_]\w*' <<<"$5")
-        [[ $with_mutants == true ]] || return 0
     fi
     for file in "${files[@]}"; do
         base=${file##*/} base=${base%.cs}

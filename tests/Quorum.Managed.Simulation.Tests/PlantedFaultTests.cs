@@ -1,7 +1,6 @@
 namespace Quorum.Managed.Simulation.Tests;
 
-// A simulation that finds nothing proves little. So it must find each fault of Planted/faults.txt that is not
-// marked as missed.
+// A simulation that finds nothing proves little. So it must find each fault of Planted/faults.txt.
 [Category(Lane.Rare)]
 public sealed class PlantedFaultTests
 {
@@ -10,7 +9,7 @@ public sealed class PlantedFaultTests
 
     private Campaign _campaign = null!;
 
-    private static string[] Faults => [.. Planted.All.Except(Planted.Missed)];
+    private static string[] Faults => Planted.All;
 
     [OneTimeSetUp]
     public void Start() => _campaign = new Campaign();
@@ -21,6 +20,8 @@ public sealed class PlantedFaultTests
     [TestCaseSource(nameof(Faults))]
     public void Planted_fault_is_found(string fault)
     {
+        Assert.That(Planted.AreBuilt, "This build has no planted faults. Run tests/run.sh mutants/simulation.");
+
         Outcome? found = _campaign.Run(Enumerable.Range(1, MostSeeds), fault)
             .FirstOrDefault(static outcome => outcome.Violation is not null);
 

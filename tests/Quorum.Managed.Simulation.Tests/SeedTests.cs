@@ -28,10 +28,6 @@ public sealed class SeedTests
     }
 
     [Test]
-    public void Library_has_the_text_of_each_planted_fault() =>
-        Assert.That(Planted.All.Except(Planted.Applied), Is.Empty, "Give these their new text in Planted/faults.txt.");
-
-    [Test]
     [Category(Lane.Slow)]
     public void Seed_takes_the_same_steps_in_another_process_and_after_other_seeds()
     {

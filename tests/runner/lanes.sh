@@ -88,9 +88,10 @@ prepare() { # SUITE LANE..
         static-arm64) command=(deploy/build.sh artifacts/static-arm64 linux-arm64) ;;
         gateway) command=(deploy/build-gateway.sh artifacts/gateway) ;;
         libquorum) command=(deploy/libquorum.sh artifacts/libquorum) ;;
-        mutants)
-            wait $build # It builds the same project, without the mutants.
+        mutants | planted)
+            wait $build # It builds the same project, without its bugs.
             command=(dotnet build tests/Quorum.Managed.Interleaving.Tests -c Release -nologo -p:Mutants=true)
+            [[ $binary == mutants ]] || command[2]=tests/Quorum.Managed.Simulation.Tests
             ;;
         *) continue ;;
         esac
@@ -124,7 +125,7 @@ run_lane() { # LANE
     for setting in ${with[$1]}; do
         [[ ${made[$setting]-} != no ]] || { record "$1" "lacks its binary: see $results/$setting.log"; return; }
         case $setting in
-        - | alone | mutants) ;;
+        - | alone | mutants | planted) ;;
         static) export QUORUM_TEST_COMMAND=$PWD/artifacts/static/quorum QUORUM_TEST_STATIC=built ;;
         static-arm64) export QUORUM_TEST_COMMAND=$PWD/artifacts/$setting/quorum; tests+=' !NotWithArm64Binary' ;;
         gateway) export QUORUM_TEST_GATEWAY=$PWD/artifacts/gateway/quorum-gateway ;;

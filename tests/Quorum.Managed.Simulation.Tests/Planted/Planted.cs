@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Quorum.Managed.Simulation.Tests;
 
-// The switch of the planted faults. plant.sh writes the other part of this class: All, Applied for those whose text it
-// has found in the library, and Missed for those that 200 seeds do not find.
+// The switch of the planted faults. plant.sh writes the other part of this class: All has their names, and AreBuilt
+// says whether this build has them.
 internal static partial class Planted
 {
     // A fault counts as found if one of the seeds from 1 to this finds it.

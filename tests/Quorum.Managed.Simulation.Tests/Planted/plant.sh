@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
-# Copies the library's sources for the build, and puts the faults of faults.txt behind their switches. With all switches
-# off, the copy does what the library does. A fault whose text is not found is left out, which fails a test.
+# Copies the library's sources for the build.
 #
-#   plant.sh DIRECTORY
+#   plant.sh DIRECTORY [true]
+#
+# With "true" it puts the faults of faults.txt behind their switches, and fails if one no longer fits the library. With
+# all switches off, the copy does what the library does.
 set -euo pipefail
 shopt -s globstar
 shopt -u patsub_replacement 2>/dev/null || true
 here=$(cd "$(dirname "$0")" && pwd)
 src=$(cd "$here/../../../src" && pwd)
-target=$1
+target=$1 with_faults=${2:-false}
 declare -A texts paths
 
 # The parts of quorum exec that decide when a command runs. Exec/ has stand-ins for the others.
@@ -36,27 +38,30 @@ done
 name=${paths[LossThreads.cs]}
 texts[$name]=${texts[$name]/FewCalls = 16/FewCalls = 1}
 
-all='' applied='' missing='' missed='' fault='' name='' old=''
+stale() {
+    echo "plant.sh: error: the fault $fault $*. Give it the new text of the library in $here/faults.txt." >&2
+    status=1
+}
+
+all='' status=0 fault='' name='' old=''
 while IFS= read -r line; do
     case $line in
         'fault '*) fault=${line#fault } all+="\"$fault\", " ;;
-        'missed: '*) missed+="\"$fault\", " ;;
         'in '*) name=${paths[${line#in }]-} ;;
         '- '*) old=${line#- } ;;
         '+ '*)
+            [[ $with_faults == true ]] || continue
             new=${line#+ }
             new=${new//PLANTED/"Simulation.Tests.Planted.Is(\"$fault\")"}
-            if [[ -n $name && ${texts[$name]} == *"$old"* ]]; then
-                texts[$name]=${texts[$name]/"$old"/"${new//SAME/"$old"}"}
-            else
-                missing+=" $fault "
-            fi
+            [[ -n $name && ${texts[$name]} == *"$old"* ]] || { stale "does not find '$old'"; continue; }
+            while read -r field; do
+                grep -qw "$field" "$src/$name" || stale "uses $field, which $name does not have"
+            done < <(grep -oE '\b_\w+' <<<"$new")
+            texts[$name]=${texts[$name]/"$old"/"${new//SAME/"$old"}"}
             ;;
     esac
 done <"$here/faults.txt"
-for fault in ${all//[\",]/}; do
-    [[ $missing == *" $fault "* ]] || applied+="\"$fault\", "
-done
+((status == 0)) || exit 1
 
 # Only what has changed is written, so that a build with nothing new compiles nothing.
 declare -A written
@@ -92,8 +97,7 @@ namespace Quorum.Managed.Simulation.Tests;
 internal static partial class Planted
 {
     public static readonly string[] All = [$all];
-    public static readonly string[] Applied = [$applied];
-    public static readonly string[] Missed = [$missed];
+    public static bool AreBuilt => $with_faults;
 }
 "
 for file in "$target"/*.cs; do

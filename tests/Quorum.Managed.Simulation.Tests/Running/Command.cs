@@ -60,10 +60,11 @@ internal static class Command
         }
 
         string? planted = arguments.ElementAtOrDefault(3);
-        if (planted is not null && !Planted.Applied.Contains(planted))
+        if (planted is not null && !(Planted.AreBuilt && Planted.All.Contains(planted)))
         {
-            Console.Error.WriteLine(
-                $"There is no planted fault '{planted}'. These fit: {string.Join(' ', Planted.Applied)}");
+            Console.Error.WriteLine(Planted.AreBuilt
+                ? $"There is no planted fault '{planted}'. There are: {string.Join(' ', Planted.All)}"
+                : "This build has no planted faults. Use tests/simulate.sh, which builds them.");
             return 2;
         }
 
