@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Quorum.Managed;
 
@@ -35,13 +36,13 @@ internal static class NodeNames
     }
 
     // An IPv6 address can be written in several ways. Of IPv4 only the usual one counts: IPAddress takes 10 for
-    // 0.0.0.10, and 010.0.0.1 for 8.0.0.1.
+    // 0.0.0.10, and 010.0.0.1 for 8.0.0.1. A zone, as in fe80::2%3, counts only if both addresses have one.
     private static bool AreSameAddress(string address, string other) =>
         string.Equals(address, other, StringComparison.OrdinalIgnoreCase)
-        || (address.Contains(':', StringComparison.Ordinal) && other.Contains(':', StringComparison.Ordinal)
-            && IPAddress.TryParse(address, out IPAddress? one)
-            && IPAddress.TryParse(other, out IPAddress? two)
-            && one.Equals(two));
+        || (IPAddress.TryParse(address, out IPAddress? one) && one.AddressFamily == AddressFamily.InterNetworkV6
+            && IPAddress.TryParse(other, out IPAddress? two) && two.AddressFamily == AddressFamily.InterNetworkV6
+            && one.GetAddressBytes().SequenceEqual(two.GetAddressBytes())
+            && (one.ScopeId == two.ScopeId || one.ScopeId == 0 || two.ScopeId == 0));
 
     private static bool IsAddress(string name) => IPAddress.TryParse(name, out _);
 

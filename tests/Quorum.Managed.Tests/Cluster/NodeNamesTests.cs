@@ -1,0 +1,13 @@
+namespace Quorum.Managed.Tests;
+
+public sealed class NodeNamesTests
+{
+    // "quorum links" prints an IPv6 address with its zone, and corosync.conf usually has none.
+    [TestCase("fd00:1::2", "fd00:1::2%2", true)]
+    [TestCase("fd00:1:0::2%2", "fd00:1::2", true)]
+    [TestCase("fe80::2%2", "fe80:0::2%2", true)]
+    [TestCase("fe80::2%2", "fe80::2%3", false)]
+    [TestCase("fd00:1::2", "fd00:1::3%2", false)]
+    public void Zone_of_an_address_counts_only_if_both_have_one(string one, string other, bool areSame) =>
+        Assert.That(NodeNames.AreSame(one, other), Is.EqualTo(areSame));
+}
