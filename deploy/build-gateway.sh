@@ -4,7 +4,7 @@
 #
 #   deploy/build-gateway.sh [DIRECTORY [PLATFORM]]    writes DIRECTORY/quorum-gateway; default: artifacts/gateway
 #
-# Needs the .NET SDK and clang (Debian: apt-get install clang zlib1g-dev). PLATFORM is as for deploy/build.sh.
+# Needs the .NET SDK and clang (Debian: apt-get install clang). PLATFORM is as for deploy/build.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 fail() { echo "build-gateway: $*" >&2; exit 1; }

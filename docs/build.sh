@@ -25,7 +25,7 @@ find samples deploy/nuget.config tests/Quorum.Managed.Hosting.Tests/Pages/OrderS
     -type f -not -path '*/bin/*' -not -path '*/obj/*' -exec cp --parents {} "$stage" \;
 find docs protocol-docs benchmarks deploy/README.md tests/README.md tests/results.md tests/run.sh \
     src/Quorum.Managed.{Protocol,Ipc,Cli,Gateway}/README.md \
-    tests/{Quorum.Managed.Simulation.Tests,compatibility,nodes}/README.md assets LICENSE ./*.md -type f \
+    tests/{Quorum.Managed.Simulation.Tests,compatibility,rigs/nodes}/README.md assets LICENSE ./*.md -type f \
     \( -name '*.md' -o -name '*.yml' -o -name '*.json' -o -name '*.py' -o -name '*.css' -o -name '*.js' \
     -o -name '*.svg' -o -name '*.png' -o -name run.sh -o -name LICENSE \) -not -path '*/bin/*' -not -path '*/obj/*' \
     -exec cp --parents {} "$stage" \;

@@ -1,6 +1,7 @@
 // Keeps .NET from changing the program that has loaded this library. It is written in C because it runs before .NET
 // has started, and while it starts. The linker gives .NET each function __wrap_NAME in place of the C library's NAME.
-// The program itself keeps the real functions. tests/native/libquorum_imports.txt says why the others are harmless.
+// The program itself keeps the real functions. tests/rigs/native/libquorum_imports.txt says why the others are
+// harmless.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <limits.h>
