@@ -10,6 +10,7 @@ public sealed class KillRightTests
     [TestCase("sudo billing", 0UL, true, true)]
     [TestCase("env A=1 nice -n 5 doas billing", 0UL, false, true)]
     [TestCase("timeout -s KILL 1h sudo billing", 0UL, false, true)]
+    [TestCase("ionice -c idle sudo billing", 0UL, false, true)]
     [TestCase("env -u HOME setsid sudo billing", 0UL, false, true)]
     [TestCase("flock -n /run/billing.lock sudo billing", 0UL, false, true)]
     [TestCase("flock -s /run/billing.lock sudo billing", 0UL, false, true)]
