@@ -278,6 +278,16 @@ internal sealed partial class Checker
                 : null;
         }
 
+        // Until Pacemaker starts, only a candidate that does not follow it can lead.
+        if (Leader is null && world.Setup.PacemakerStart is not null && !world.Pacemaker.HasStarted
+            && !world.Processes.Exists(other => other is { FollowsPacemaker: false, Jobs: [_, ..] }
+                && other.Node.Daemon?.Totem.Ring == daemon!.Totem.Ring))
+        {
+            return process.Jobs is [_, ..] && !Says(process.Error, "Start Pacemaker")
+                ? " does not say that Pacemaker is missing"
+                : null;
+        }
+
         if (Leader is not { } leader)
         {
             Client client = process.ElectionClient;
