@@ -36,13 +36,13 @@ internal static class NodeNames
     }
 
     // An IPv6 address can be written in several ways. Of IPv4 only the usual one counts: IPAddress takes 10 for
-    // 0.0.0.10, and 010.0.0.1 for 8.0.0.1. A zone, as in fe80::2%3, counts only if both addresses have one.
+    // 0.0.0.10, and 010.0.0.1 for 8.0.0.1. A zone, as in fe80::2%3, counts only for a link-local address.
     private static bool AreSameAddress(string address, string other) =>
         string.Equals(address, other, StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(address, out IPAddress? one) && one.AddressFamily == AddressFamily.InterNetworkV6
             && IPAddress.TryParse(other, out IPAddress? two) && two.AddressFamily == AddressFamily.InterNetworkV6
             && one.GetAddressBytes().SequenceEqual(two.GetAddressBytes())
-            && (one.ScopeId == two.ScopeId || one.ScopeId == 0 || two.ScopeId == 0));
+            && (one.ScopeId == two.ScopeId || !one.IsIPv6LinkLocal));
 
     private static bool IsAddress(string name) => IPAddress.TryParse(name, out _);
 

@@ -7,7 +7,8 @@ public sealed class NodeNamesTests
     [TestCase("fd00:1:0::2%2", "fd00:1::2", true)]
     [TestCase("fe80::2%2", "fe80:0::2%2", true)]
     [TestCase("fe80::2%2", "fe80::2%3", false)]
+    [TestCase("fe80::2", "fe80::2%3", false)]
     [TestCase("fd00:1::2", "fd00:1::3%2", false)]
-    public void Zone_of_an_address_counts_only_if_both_have_one(string one, string other, bool areSame) =>
+    public void Zone_counts_only_for_a_link_local_address(string one, string other, bool areSame) =>
         Assert.That(NodeNames.AreSame(one, other), Is.EqualTo(areSame));
 }
