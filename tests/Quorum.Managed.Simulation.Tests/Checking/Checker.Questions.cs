@@ -7,10 +7,11 @@ internal sealed partial class Checker
     private static readonly TimeSpan ChangeTime = TimeSpan.FromSeconds(0.3);
     private static readonly TimeSpan QuickAnswer = TimeSpan.FromSeconds(0.7);
 
-    private (Node Node, Symptom How, Moment From, Moment Until)? _cmapAlone;
+    private (Daemon? Daemon, Symptom How, Moment From, Moment Until)? _cmapAlone;
 
-    // Nothing is wrong in this time but the service cmap of one node.
-    public void ExpectOnlyCmap(Node node, Symptom how, TimeSpan time) => _cmapAlone = (node, how, Now, Now + time);
+    // Nothing is wrong in this time but the service cmap of one daemon. If its node is fenced, the next daemon is well.
+    public void ExpectOnlyCmap(Node node, Symptom how, TimeSpan time) =>
+        _cmapAlone = (node.Daemon, how, Now, Now + time);
 
     // single: null if it has failed.
     public void Ended(Question question, SingleAnswer? single)
@@ -112,5 +113,7 @@ internal sealed partial class Checker
     }
 
     private Symptom? TroubleOfCmapSince(UserProcess process, Moment time) =>
-        _cmapAlone is var (node, how, from, until) && node == process.Node && from <= time && Now < until ? how : null;
+        _cmapAlone is var (daemon, how, from, until) && daemon == process.Node.Daemon && from <= time && Now < until
+            ? how
+            : null;
 }

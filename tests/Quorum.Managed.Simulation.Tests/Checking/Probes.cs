@@ -37,6 +37,11 @@ internal sealed partial class MonitorCore
             client.KnowsVotes = read.OnlyTiming ? client.KnowsVotes : read.Votes is not null;
             client.Readings.HadNoVotes |= !read.OnlyTiming && read.Votes is null;
             client.Readings.VotesAt = read.OnlyTiming ? client.Readings.VotesAt : Scheduler.Now;
+            if (!read.OnlyTiming && process.Node.Daemon is { HasRefused: false })
+            {
+                client.Readings.WholeListAt = Scheduler.Now;
+            }
+
             client.Readings.KnowsTiming |= read.Timing is not null;
             Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)

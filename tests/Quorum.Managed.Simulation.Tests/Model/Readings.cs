@@ -8,6 +8,9 @@ internal sealed class Readings
     // Whether that reading had them.
     public bool HasVotes { get; set; }
 
+    // The last reading of the votes that no refused reload had spoiled.
+    public Moment? WholeListAt { get; set; }
+
     public bool KnowsTiming { get; set; }
 
     // Whether a reading of the whole configuration has ever had no votes.
