@@ -61,6 +61,26 @@ public sealed class SharedTermsTests
         Assert.That((leadership.Remaining, term.OthersMayAct), Is.EqualTo(((TimeSpan?)TimeSpan.Zero, false)));
     }
 
+    // The work's token is cancelled on another thread, and the source may have renewed the term by then.
+    [Test]
+    public void Term_that_others_may_have_taken_has_no_time_left_before_its_work_is_told([Values] bool isForfeited)
+    {
+        FakeTerm source = new(1, null);
+        SharedTerm term = new("billing", source);
+        Leadership leadership = new(term, TimeProvider.System, static _ => { }, CancellationToken.None);
+        if (isForfeited)
+        {
+            term.Forfeit();
+        }
+        else
+        {
+            source.Lose();
+        }
+
+        Assert.That(leadership.Remaining, Is.EqualTo(TimeSpan.Zero));
+        Assert.That(leadership.ValidUntil, Is.EqualTo(DateTimeOffset.UnixEpoch));
+    }
+
     [Test]
     public async Task Refusal_that_comes_while_the_last_work_is_ending_counts_for_the_next_term()
     {
