@@ -2,6 +2,7 @@
 //
 //   dotnet Costs.dll monitor | steps          a worker with a monitor
 //   dotnet Costs.dll leader | candidate NAME  a worker in the election NAME. A candidate expects another one to lead
+//                                             With the word pacemaker after NAME, Pacemaker chooses the leader
 //   dotnet Costs.dll web SOCKET               a web service behind RequireQuorum
 //   dotnet Costs.dll pacemaker                stands in for Pacemaker's controller
 //
@@ -31,9 +32,17 @@ IHost BuildWorker()
     HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
     builder.Services.AddSingleton(working);
     _ = kind is "leader" or "candidate"
-        ? builder.Services.AddLeaderElection(args[1]).AddHostedService<Leader>()
+        ? builder.Services.AddLeaderElection(args[1], ChooseSource).AddHostedService<Leader>()
         : builder.Services.AddQuorumMonitor().AddHostedService<Worker>();
     return builder.Build();
+}
+
+void ChooseSource(LeaderElectionSettings settings)
+{
+    if (args is [_, _, "pacemaker"])
+    {
+        settings.Source = LeaderSource.Pacemaker;
+    }
 }
 
 IHost BuildWebService()

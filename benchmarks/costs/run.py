@@ -138,16 +138,17 @@ class Program:
 def start_programs(stack: contextlib.ExitStack, kind: str, releases: list[Path]) -> list[Program]:
     """Starts the program with each release, on nodes 1 and 2. Candidates get their leaders on node 3 first."""
     names = {release: f'{release.name}-{time.monotonic_ns()}' for release in releases}
+    source = ['pacemaker'] if kind == 'standby' else []
     if kind == 'standby':
         Program(stack, releases[0], 3, 'pacemaker').ask('start')
         for name in names.values():
             harness.cluster('exec', 3, 'corosync-cmapctl', '-s', f'quorum_managed.leader.{name}', 'str',
                             'version=1 token=1 since=1')
     if kind in ('candidate', 'standby'):
-        for leader in [Program(stack, release, 3, 'leader', name) for release, name in names.items()]:
+        for leader in [Program(stack, release, 3, 'leader', name, *source) for release, name in names.items()]:
             leader.ask('start')
         kind = 'candidate'
-    return [Program(stack, release, node, kind, release / 'socket' if kind == 'web' else names[release])
+    return [Program(stack, release, node, kind, release / 'socket' if kind == 'web' else names[release], *source)
             for node, release in enumerate(releases, 1)]
 
 
