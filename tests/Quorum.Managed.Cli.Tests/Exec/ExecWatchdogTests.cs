@@ -118,12 +118,13 @@ public sealed class ExecWatchdogTests : ExecFixture
     public async Task Guard_that_falls_silent_between_two_runs_is_replaced()
     {
         await using NodeProcess exec = Exec(Obedient, "--restart", "--max-staleness", Staleness);
-        await StartedAsync(exec);
+        int command = await StartedAsync(exec);
         int guard = GuardOf(exec);
 
         // The guard ends the run by itself, and exec can ask for the next one only when the guard is suspended.
+        // Living() already misses a process that is still dying, so this waits until the guard has reaped it.
         exec.Signal(Stop);
-        await Wait.UntilAsync(() => Living().Count == 2 && StateOf(guard) == 'S', "an idle guard");
+        await Wait.UntilAsync(() => StateOf(command) == 'X' && StateOf(guard) == 'S', "an idle guard");
         Kill(guard, Stop);
         exec.Signal(Continue);
         await StartedAsync(exec);
