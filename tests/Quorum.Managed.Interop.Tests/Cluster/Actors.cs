@@ -96,7 +96,8 @@ internal sealed class Actors : IAsyncDisposable
 
     private bool IsDecided(int[] side) => side.Select(node => _elections[node - 1]).Any(static election =>
         election.Current is not null
-        || election.Error?.Message.Contains("at least three nodes", StringComparison.Ordinal) == true);
+        || election.Error?.Message.Contains("at least three nodes", StringComparison.Ordinal) == true
+        || election.Error?.Message.Contains("'two_node: 1' is left over. To elect", StringComparison.Ordinal) == true);
 
     // The first lease is read again after the second, so both have held at one moment.
     private void CompareLeases()
