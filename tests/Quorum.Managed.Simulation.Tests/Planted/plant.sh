@@ -54,6 +54,7 @@ while IFS= read -r line; do
             new=${line#+ }
             new=${new//PLANTED/"Simulation.Tests.Planted.Is(\"$fault\")"}
             [[ -n $name && ${texts[$name]} == *"$old"* ]] || { stale "does not find '$old'"; continue; }
+            [[ $(<"$src/$name") != *"$old"*"$old"* ]] || { stale "finds '$old' more than once"; continue; }
             while read -r field; do
                 grep -qw "$field" "$src/$name" || stale "uses $field, which $name does not have"
             done < <(grep -oE '\b_\w+' <<<"$new")
