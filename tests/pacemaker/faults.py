@@ -272,7 +272,7 @@ def key_forged(node):
 
 def settle(node):
     """Waits until Pacemaker has nothing left to do."""
-    on(node, "crm_resource --wait --timeout 60s")
+    cluster("settle", node)
 
 
 def edit(node, action, xml):

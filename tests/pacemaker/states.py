@@ -89,7 +89,7 @@ def option(name, value):
 
 
 def settle():
-    sh(1, "crm_resource --wait --timeout 90s")
+    cluster("settle", 1)
 
 
 def shown_by(text):

@@ -35,7 +35,8 @@ public sealed class LibquorumPacemakerTests
         await AddViewAsync(members: 3);
         // A cut without fencing, because Pacemaker can end by itself on a node that comes back within seconds: it takes
         // the old shutdown or fencing for a new one.
-        await OnFirstAsync("crm_attribute --name stonith-enabled --update false && crm_resource --wait");
+        await OnFirstAsync("crm_attribute --name stonith-enabled --update false");
+        await cluster.RunAsync("settle", "1");
         await cluster.RunAsync("cut", "1", "2 3");
         await AddViewAsync(members: 1);
         await cluster.RunAsync("heal");

@@ -193,7 +193,7 @@ public sealed class PacemakerAgentTests
     private async Task ApplyAsync(string action, string xml)
     {
         await Cluster.RunAsync("exec", "1", "cibadmin", action, "--scope", "resources", "--xml-text", xml);
-        await Cluster.RunAsync("exec", "1", "crm_resource", "--wait");
+        await Cluster.RunAsync("settle", "1");
     }
 
     private Task<string> StatusAsync() => Cluster.RunAsync("exec", "1", "crm_mon", "-1r");

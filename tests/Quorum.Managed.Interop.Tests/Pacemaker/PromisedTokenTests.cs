@@ -70,14 +70,14 @@ public sealed class PromisedTokenTests
             """);
 
         // Pacemaker's probe finds the resource running. Node 2 learns of that leader only from Pacemaker.
-        await OnAsync(1, "crm_resource", "--wait");
+        await cluster.RunAsync("settle", "1");
         Assert.That(await OnAsync(1, "corosync-cmapctl", "-g", Key), Does.EndWith($"= {key}\n"));
         Assert.That(
             await OnAsync(2, QuorumCli.Command("leaders", "--json")),
             Does.StartWith("""{"election":"billing","node":1,"""));
 
         await OnAsync(1, "crm_resource", "--move", "--resource", "billing", "--node", "node2");
-        await OnAsync(1, "crm_resource", "--wait");
+        await cluster.RunAsync("settle", "1");
         Assert.That(await OnAsync(2, "corosync-cmapctl", "-g", Key), Does.Contain($" token={nextToken} "));
         Assert.That(cluster.Fencings, Is.Empty);
 
