@@ -101,7 +101,7 @@ internal sealed partial class Checker
                     && Says(process.Error, "quorum device") == (configuration.Option == VoteOption.Device))
                 ? " does not say that two nodes cannot elect"
             : TrueState(daemon) == QuorumState.Quorate && !configuration.IsExclusive(daemon.Totem.Ring.Members)
-                && process.Error is null
+                && process.Error is null && !HasMajorityOfOlderList(process.ElectionClient, daemon.Totem.Ring)
                 ? " does not say that its side lacks the majority"
             : null;
     }
