@@ -82,7 +82,7 @@ public sealed class HookTests : SimulatedFixture
     {
         string state = Path.Combine(Folder, "state");
         await using GatewayProcess gateway = await StartLiveAsync(
-            "--state-file", state, "--on-change-timeout", "1h", "--on-change", HoldAt("unknown", then: "sleep 4"));
+            "--state-file", state, "--on-change-timeout", "1h", "--on-change", HoldAt("stopped", then: "sleep 4"));
         await UntilAsync("^ends quorate");
         await Wait.UntilAsync(() => File.ReadAllText(state) == "0\n", "the yes in the file");
         gateway.Process.Signal(NodeProcess.Terminate);
@@ -274,9 +274,10 @@ public sealed class HookTests : SimulatedFixture
         }
     }
 
-    // A command that notes the beginning and the end of each call. In one state, it waits until the file Go exists.
-    private string HoldAt(string state, string then = "true") =>
-        $"echo begins $QUORUM_STATE $QUORUM_REASON >>{Told}; if [ $QUORUM_STATE = {state} ]; then " +
+    // A command that notes the beginning and the end of each call. At one state or reason, it waits for the file Go.
+    private string HoldAt(string stateOrReason, string then = "true") =>
+        $"echo begins $QUORUM_STATE $QUORUM_REASON >>{Told}; " +
+        $"if [ $QUORUM_STATE = {stateOrReason} ] || [ \"$QUORUM_REASON\" = {stateOrReason} ]; then " +
         $"while [ ! -e {Go} ] && [ -d {Folder} ]; do sleep 0.05; done; {then}; fi; echo ends $QUORUM_STATE >>{Told}";
 
     private Task UntilAsync(string pattern) => Wait.UntilAsync(

@@ -179,7 +179,7 @@ public sealed class PageTests : SimulatedFixture
         await using Browser browser = await OpenAsync(gateway.Address);
         await browser.ReadUntilAsync("Members\n1 2 3");
         Simulator.Cluster.Kill(1);
-        Assert.That(await browser.ReadUntilAsync("Unknown – quorum"), Does.Contain("Members\n–\nRing\n–\n"));
+        Assert.That(await browser.ReadUntilAsync("Members\n–\nRing\n–\n"), Does.Contain("Unknown – quorum"));
     }
 
     [Test]
@@ -188,7 +188,9 @@ public sealed class PageTests : SimulatedFixture
         Simulator.Cluster.Partition([1], [2, 3]);
         await using GatewayProcess gateway = await StartLiveAsync();
         string reason = (await gateway.GetUntilAsync(
-            "/status", static answer => answer.Text("explanation") is not null, "the reason")).Text("explanation")!;
+            "/status",
+            static answer => answer.Text("explanation")?.StartsWith("Not known", StringComparison.Ordinal) == false,
+            "the reason")).Text("explanation")!;
         await using Browser browser = await OpenAsync(gateway.Address);
         string text = await browser.ReadUntilAsync(reason);
         Assert.That(text, Does.Contain("Majority\nno"));

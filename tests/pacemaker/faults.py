@@ -272,7 +272,7 @@ def key_forged(node):
 
 def settle(node):
     """Waits until Pacemaker has nothing left to do."""
-    cluster("settle", node)
+    cluster("settle", node, limit=None)
 
 
 def edit(node, action, xml):

@@ -206,7 +206,11 @@ public sealed class ExecKillRightTests : ExecFixture
         string option, string dropped, string program)
     {
         string path = await ScriptAsync(program, "#!/bin/sh\necho ran\n");
-        string[] options = option is "--leader" ? [option, _name, "--restart"] : [option, "--restart"];
+
+        // A short lease could end on a busy machine, and the command would run again.
+        SetConsensus(TimeSpan.FromHours(1));
+        string[] options =
+            option is "--leader" ? [option, _name, "--lease-duration=5m", "--restart"] : [option, "--restart"];
 
         // With a shell in between, the container does not end with exec.
         string[] words =

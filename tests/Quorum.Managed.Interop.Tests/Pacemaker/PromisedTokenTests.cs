@@ -52,6 +52,9 @@ public sealed class PromisedTokenTests
     private static async Task TakeOverAsync(string configuration, string state, string key, string nextToken)
     {
         await using PacemakerCluster cluster = await PacemakerCluster.StartAsync(2);
+
+        // A start runs a dozen of Pacemaker's tools, which is slow on a busy machine.
+        await OnAsync(1, "crm_attribute", "--type", "op_defaults", "--name", "timeout", "--update", "100s");
         await OnAsync(1, "sh", "-c", "printf %s \"$0\" >/run/resource-agents/quorum-leader-billing", state);
         await OnAsync(1, "corosync-cmapctl", "-s", Key, "str", key);
         await OnAsync(

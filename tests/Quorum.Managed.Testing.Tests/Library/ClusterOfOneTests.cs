@@ -22,9 +22,9 @@ public sealed class ClusterOfOneTests : SimulatorFixture
     {
         await using SimulatorGroup nodes = Start(1, name, address, hasRefused);
         await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Leased);
-        await PassUntilAsync(() => monitor.Current.IsQuorate || monitor.Current.Error is not null, "an answer");
-
         QuorumSnapshot now = monitor.Current;
+        await PassUntilAsync(() => (now = monitor.Current).IsQuorate || NamesCure(now.Error), "the cure");
+
         Assert.That(now.UnknownReason, Is.EqualTo(QuorumUnknownReason.LeaseUnavailable));
         Assert.That(now.Error?.Message, Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("Live"));
     }
@@ -47,9 +47,10 @@ public sealed class ClusterOfOneTests : SimulatorFixture
     {
         await using SimulatorGroup nodes = Start(1, "debian", "127.0.0.1");
         await using ElectionLease lease = new(PatientOptions.At(nodes[1].Endpoint), Time);
-        await PassUntilAsync(() => lease.Current is not null || lease.Problem is not null, "an answer");
+        Exception? problem = null;
+        await PassUntilAsync(() => lease.Current is not null || NamesCure(problem = lease.Problem), "the cure");
         Assert.That(lease.Current, Is.Null);
-        Assert.That(lease.Problem?.Message, Does.Contain(Cure).And.Not.Contain("Pacemaker"));
+        Assert.That(problem?.Message, Does.Contain(Cure).And.Not.Contain("Pacemaker"));
     }
 
     [Test]
@@ -61,6 +62,9 @@ public sealed class ClusterOfOneTests : SimulatorFixture
         SharedTerm term = await PassUntilAsync(election.EnterTermAsync(null, CancellationToken.None), "a term");
         term.LeaveAndEndIfLast();
     }
+
+    // On a busy machine, the first error can be a request that has timed out.
+    private static bool NamesCure(Exception? error) => error?.Message.Contains(Cure, StringComparison.Ordinal) == true;
 
     private static SimulatorGroup Start(int count, string? name, string? address, bool hasRefused = false)
     {
