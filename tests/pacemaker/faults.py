@@ -272,7 +272,7 @@ def key_forged(node):
 
 def settle(node):
     """Waits until Pacemaker has nothing left to do."""
-    cluster("settle", node, limit=None)
+    cluster("settle", node)
 
 
 def edit(node, action, xml):
