@@ -179,7 +179,7 @@ public sealed class PageTests : SimulatedFixture
         await using Browser browser = await OpenAsync(gateway.Address);
         await browser.ReadUntilAsync("Members\n1 2 3");
         Simulator.Cluster.Kill(1);
-        Assert.That(await browser.ReadUntilAsync("Members\n–\nRing\n–\n"), Does.Contain("Unknown – quorum"));
+        Assert.That(await browser.ReadUntilAsync("Unknown – quorum"), Does.Contain("Members\n–\nRing\n–\n"));
     }
 
     [Test]

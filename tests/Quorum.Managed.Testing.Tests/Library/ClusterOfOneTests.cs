@@ -23,7 +23,7 @@ public sealed class ClusterOfOneTests : SimulatorFixture
         await using SimulatorGroup nodes = Start(1, name, address, hasRefused);
         await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Leased);
         QuorumSnapshot now = monitor.Current;
-        await PassUntilAsync(() => (now = monitor.Current).IsQuorate || NamesCure(now.Error), "the cure");
+        await PassUntilAsync(() => (now = monitor.Current).IsQuorate || IsAnswer(now.Error), "an answer");
 
         Assert.That(now.UnknownReason, Is.EqualTo(QuorumUnknownReason.LeaseUnavailable));
         Assert.That(now.Error?.Message, Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("Live"));
@@ -48,7 +48,7 @@ public sealed class ClusterOfOneTests : SimulatorFixture
         await using SimulatorGroup nodes = Start(1, "debian", "127.0.0.1");
         await using ElectionLease lease = new(PatientOptions.At(nodes[1].Endpoint), Time);
         Exception? problem = null;
-        await PassUntilAsync(() => lease.Current is not null || NamesCure(problem = lease.Problem), "the cure");
+        await PassUntilAsync(() => lease.Current is not null || IsAnswer(problem = lease.Problem), "an answer");
         Assert.That(lease.Current, Is.Null);
         Assert.That(problem?.Message, Does.Contain(Cure).And.Not.Contain("Pacemaker"));
     }
@@ -64,7 +64,7 @@ public sealed class ClusterOfOneTests : SimulatorFixture
     }
 
     // On a busy machine, the first error can be a request that has timed out.
-    private static bool NamesCure(Exception? error) => error?.Message.Contains(Cure, StringComparison.Ordinal) == true;
+    private static bool IsAnswer(Exception? error) => error is not null && !RequestTimeouts.IsTimeout(error);
 
     private static SimulatorGroup Start(int count, string? name, string? address, bool hasRefused = false)
     {
