@@ -242,7 +242,10 @@ public sealed class MonitorSessionTests
         QuorumMonitorOptions options = new() { Assurance = QuorumAssurance.Leased };
         await using QuorumMonitor monitor = new(options, _time, _daemon.ConnectAsync);
         Task step = monitor.WaitForLeaseAsync(Step, stop.Token);
-        Assert.That(_time.Armed, Is.EqualTo(1));
+
+        // The call has started the monitor, whose own timers are longer, and come at any time.
+        TimeSpan look = TimeSpan.FromMilliseconds(10);
+        Assert.That(_time.IsArmed(look, look));
         await stop.CancelAsync();
         Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(step));
     }
