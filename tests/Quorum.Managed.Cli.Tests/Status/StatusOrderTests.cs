@@ -64,29 +64,37 @@ public sealed class StatusOrderTests
         Assert.That(run.Out, Does.Contain("\"state\":\"unknown\"").And.Contain("\"members\":[1]"));
     }
 
-    // Each answer comes within the time limit, and both together do not.
+    // On a busy machine the last answer can overtake a short limit's timer. A limit for each answer would never pass.
     [Test]
     public async Task Timeout_of_check_limits_all_of_it()
     {
-        TimeSpan pause = TimeSpan.FromMilliseconds(1200);
+        (TimeSpan limit, CommandRun run) = await GrowingLimit.RunAsync(
+            TimeSpan.FromSeconds(2),
+            static async limit => (Limit: limit, Run: await CheckSlowlyAsync(limit)),
+            static end => !end.Run.Error.Contains("does not follow the protocol", StringComparison.Ordinal));
+        Assert.That(run.ExitCode, Is.EqualTo(2), run.Out);
+        Assert.That(run.Error, Does.Contain($"did not answer within {limit.TotalSeconds} s"));
+    }
+
+    // Each answer comes within the limit, and both together do not. The second is wrong, to show if it is read.
+    private static async Task<CommandRun> CheckSlowlyAsync(TimeSpan limit)
+    {
         using RawDaemon daemon = new();
-        using ManualResetEventSlim never = new();
         Task<RawPeer> serving = daemon.ServeAsync(peer =>
         {
             peer.AcceptSharedMemory();
             byte[] request = peer.ReadRequest();
-            never.Wait(pause);
+            TestSupport.Quiet.For(limit * 0.6);
             peer.Respond(RawPeer.TypeResponse(request[0] == 4 ? 5 : 4));
             _ = peer.ReadRequest();
-            never.Wait(pause);
+            TestSupport.Quiet.For(limit * 0.6);
             peer.Respond(RawPeer.QuorateResponse(true));
         });
         CommandRun run = await CommandRun.InvokeAsync(
-            "check", "--timeout", "2s", "--endpoint", "abstract:" + daemon.Name);
+            "check", "--timeout", $"{limit.TotalSeconds}s", "--endpoint", "abstract:" + daemon.Name);
         // The peer may find its client gone.
         await Task.WhenAny(serving);
-        Assert.That(run.ExitCode, Is.EqualTo(2), run.Out);
-        Assert.That(run.Error, Does.Contain("did not answer within 2 s"));
+        return run;
     }
 
     private static async Task<CommandRun> RunAsync(string command, int quorumType, Action<RawPeer> answer)

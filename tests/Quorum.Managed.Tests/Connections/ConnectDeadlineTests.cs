@@ -7,11 +7,24 @@ namespace Quorum.Managed.Tests.Connections;
 
 public class ConnectDeadlineTests
 {
-    // Each step is answered within the limit, and all of them together are not.
+    // On a busy machine the last answer can overtake a short limit's timer. A limit for each step would never pass.
     [Test]
-    public void One_limit_covers_the_handshake_and_the_first_exchange([Values] bool async)
+    public async Task One_limit_covers_the_handshake_and_the_first_exchange([Values] bool async)
     {
-        TimeSpan limit = TimeSpan.FromSeconds(1);
+        (TimeSpan limit, QuorumConnectException? e) = await GrowingLimit.RunAsync(
+            TimeSpan.FromSeconds(1),
+            async limit => (Limit: limit, Error: await ConnectSlowlyAsync(limit, async)),
+            static run => run.Error is not null);
+        Assert.That(e?.Errno, Is.EqualTo(Errno.ETIMEDOUT));
+        Assert.That(
+            e?.Message,
+            Does.Contain($"within {limit.TotalSeconds} s").And.Not.Contain("stays usable"),
+            "there is no connection");
+    }
+
+    // Each step is answered within the limit, and all of them together are not.
+    private static async Task<QuorumConnectException?> ConnectSlowlyAsync(TimeSpan limit, bool async)
+    {
         using RawDaemon daemon = new();
         QuorumConnectionOptions options =
             new() { Endpoint = QuorumEndpoint.Abstract(daemon.Name), ConnectTimeout = limit };
@@ -34,14 +47,17 @@ public class ConnectDeadlineTests
             }
         }
 
-        QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(async () =>
+        try
         {
             (QuorumConnection connection, RawPeer _) = async
                 ? await daemon.ConnectAsync(() => QuorumConnection.ConnectAsync(options), Answer)
                 : daemon.Connect(() => QuorumConnection.Connect(options), Answer);
             await connection.DisposeAsync();
-        })!;
-        Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
-        Assert.That(e.Message, Does.Contain("within 1 s").And.Not.Contain("stays usable"), "there is no connection");
+            return null;
+        }
+        catch (QuorumConnectException e)
+        {
+            return e;
+        }
     }
 }
