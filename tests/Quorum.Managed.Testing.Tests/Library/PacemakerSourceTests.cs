@@ -308,11 +308,13 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         return await leading;
     }
 
-    // Lets only the monitor's first wait pass. A clock that runs ahead could end the term for a reason of its own.
+    // Lets the monitor's first wait pass at once. A clock that runs ahead could end the term for a reason of its own.
+    // Otherwise it creeps, so that a reading that was late on a busy machine is repeated.
     private Task PassShortWaitsUntilAsync(Func<bool> condition, string what) => Wait.UntilAsync(
         () =>
         {
-            Time.Advance(Time.IsArmed(TimeSpan.Zero, GapJudge.RecordingTime) ? GapJudge.RecordingTime : TimeSpan.Zero);
+            TimeSpan wait = GapJudge.RecordingTime;
+            Time.Advance(Time.IsArmed(TimeSpan.Zero, wait) ? wait : wait / 20);
             return condition();
         },
         what);
