@@ -89,6 +89,9 @@ internal static class BusyProgram
             Guard.Election => "LeaseDuration=1m",
             _ => "Source=Pacemaker",
         }]);
+
+        // Then a silence of the simulator ends strict work only when the lease runs out.
+        builder.Configuration.AddCommandLine(guard == Guard.Lease ? ["MaxStaleness=10m"] : []);
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Wait.Bound);
         _ = guard is Guard.Election or Guard.Pacemaker
             ? builder.Services.AddLeaderElection(name, builder.Configuration).AddHostedService<Leader>()

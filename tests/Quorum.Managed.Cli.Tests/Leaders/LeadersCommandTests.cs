@@ -132,7 +132,10 @@ public sealed class LeadersCommandTests
         Assert.That(before.ExitCode, Is.EqualTo(ExitCodes.Done), before.Error);
 
         nodes.Cluster.Partition([node.Node]);
-        CommandRun after = await RunAsync(node, "wait", "--leader", _name, "--timeout", "1s");
+        CommandRun after = await GrowingLimit.RunAsync(
+            TimeSpan.FromSeconds(1),
+            limit => RunAsync(node, "wait", "--leader", _name, "--timeout", $"{limit.TotalSeconds}s"),
+            static run => run.ExitCode != ExitCodes.Unknown);
         Assert.That(after.ExitCode, Is.EqualTo(ExitCodes.NotQuorate), after.Out + after.Error);
         Assert.That(after.Error, Does.Contain("inquorate"));
         await stop.CancelAsync();

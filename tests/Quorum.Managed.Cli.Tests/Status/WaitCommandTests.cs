@@ -33,7 +33,9 @@ public sealed class WaitCommandTests
         CommandRun run = await CommandRun.InvokeAsync(
             "wait", "--endpoint", CommandRun.NoSuchEndpoint, "--timeout", "300ms");
         Assert.That(run.ExitCode, Is.EqualTo(ExitCodes.Unknown));
-        Assert.That(run.Error, Does.StartWith("quorum: not quorate after 300 ms: unknown"));
+
+        // If the timer is late, the line "still waiting" comes first.
+        Assert.That(run.Error.TrimEnd().Split('\n')[^1], Does.StartWith("quorum: not quorate after 300 ms: unknown"));
     }
 
     // As status does.

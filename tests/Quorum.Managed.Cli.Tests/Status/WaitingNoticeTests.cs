@@ -44,7 +44,12 @@ public sealed class WaitingNoticeTests
             run => run.Error.Contains(empty, StringComparison.Ordinal));
         Directory.Delete(empty);
         Assert.That(run.Error, Does.Contain(empty));
-        Assert.That(run.Error.Split("still waiting").Length - 1, Is.LessThanOrEqualTo(1), run.Error);
+
+        // If the first attempt is slow, a line without its error comes first.
+        Assert.That(
+            run.Error.Split('\n').Count(line => line.Contains("still waiting") && line.Contains(empty)),
+            Is.LessThanOrEqualTo(1),
+            run.Error);
     }
 
     [Test]
