@@ -79,9 +79,8 @@ public sealed class ExitReasonTests : HostFixture
 
         job.MayHear.SetResult();
         await Wait.ForAsync(stopping);
-        await Assert.ThatAsync(
-            () => Wait.ForAsync(job.Service.ExecuteTask!),
-            isPlanned ? Throws.Nothing : Throws.TypeOf<TimeoutException>());
+        Assert.That(
+            await Wait.ForErrorAsync(job.Service.ExecuteTask!), isPlanned ? Is.Null : Is.TypeOf<TimeoutException>());
         Assert.That(job.Errors, isPlanned ? Is.Empty : Is.EqualTo(["ServiceFailed"]));
         Assert.That(Environment.ExitCode, Is.EqualTo(isPlanned ? 0 : 1));
     }
@@ -104,7 +103,7 @@ public sealed class ExitReasonTests : HostFixture
         job.MayHear.SetResult();
         await Wait.ForAsync(stopping);
         batch.SetResult();
-        await Assert.ThatAsync(() => Wait.ForAsync(job.Service.ExecuteTask!), Throws.TypeOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(job.Service.ExecuteTask!), Is.TypeOf<TimeoutException>());
         Assert.That(job.Errors, Is.EqualTo(["CancelledWorkGoesOn"]));
         Assert.That(Environment.ExitCode, Is.EqualTo(1));
     }

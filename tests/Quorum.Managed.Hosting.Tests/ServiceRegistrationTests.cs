@@ -42,7 +42,7 @@ public sealed class ServiceRegistrationTests
         nodes.Cluster.Partition([1]);
         fake.SetInquorate();
 
-        Assert.That(() => Wait.ForAsync(jobs[0].ExecuteTask!), Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(jobs[0].ExecuteTask!), Is.InstanceOf<TimeoutException>());
         Assert.That((IsStopping(host), Environment.ExitCode), Is.EqualTo((true, 1)));
     }
 
@@ -61,7 +61,7 @@ public sealed class ServiceRegistrationTests
 
         nodes.Cluster.Partition([1]);
 
-        Assert.That(() => Wait.ForAsync(job.ExecuteTask!), Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(job.ExecuteTask!), Is.InstanceOf<TimeoutException>());
         Assert.That((IsStopping(host), IsStopping(other)), Is.EqualTo((true, false)));
     }
 
@@ -84,7 +84,7 @@ public sealed class ServiceRegistrationTests
 
         fake.SetInquorate();
 
-        Assert.That(() => Wait.ForAsync(job.ExecuteTask!), Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(job.ExecuteTask!), Is.InstanceOf<TimeoutException>());
         Assert.That((IsStopping(host), IsStopping(other)), Is.EqualTo((true, false)));
     }
 
@@ -106,7 +106,7 @@ public sealed class ServiceRegistrationTests
 
         fake.SetInquorate();
 
-        Assert.That(() => Wait.ForAsync(job.ExecuteTask!), Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(job.ExecuteTask!), Is.InstanceOf<TimeoutException>());
         Assert.That(IsStopping(host));
     }
 

@@ -40,6 +40,17 @@ public static class Wait
         }
     }
 
+    /// <summary>
+    /// Waits for the end of a task, and returns its error. So a <see cref="TimeoutException"/> that a test expects of
+    /// the task cannot be the one of this wait.
+    /// </summary>
+    public static async Task<Exception?> ForErrorAsync(
+        Task task, [CallerArgumentExpression(nameof(task))] string what = "")
+    {
+        await ForAsync(Task.WhenAny(task), what);
+        return task.IsCanceled ? new TaskCanceledException(task) : task.Exception?.InnerException;
+    }
+
     /// <summary>As <see cref="ForAsync(Task, string, TimeSpan?)"/>, for a task whose every step is bounded.</summary>
     public static async Task ForStepsAsync(Task task, Func<int> steps, string what)
     {

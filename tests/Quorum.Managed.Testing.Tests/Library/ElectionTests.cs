@@ -94,7 +94,7 @@ public sealed class ElectionTests
         });
         Leadership first = await Wait.ForAsync(working.Task);
         _nodes.Cluster.Partition([node.Node]);
-        Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        Assert.That(await Wait.ForErrorAsync(run), Is.TypeOf<TimeoutException>());
         _nodes.Cluster.Heal();
         await using CpgConnection stranger = await CpgConnection.ConnectAsync(
             PatientOptions.At(_nodes.Simulators.Last().Endpoint));

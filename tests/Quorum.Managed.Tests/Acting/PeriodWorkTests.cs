@@ -271,9 +271,7 @@ public sealed class PeriodWorkTests
         await Wait.UntilAsync(() => run.IsCompleted || time.IsArmed(TimeSpan.Zero, Second / 10), "the next look");
 
         end.SetResult();
-        Assert.That(
-            () => Wait.ForAsync(run),
-            waits ? Throws.Nothing : Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(run), waits ? Is.Null : Is.InstanceOf<TimeoutException>());
     }
 
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>

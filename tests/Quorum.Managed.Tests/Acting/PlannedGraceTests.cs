@@ -51,7 +51,7 @@ public sealed class PlannedGraceTests : MonitorFixture
 
         await PassGraceAsync(10 * Second);
 
-        await Assert.ThatAsync(() => Wait.ForAsync(call), Throws.InstanceOf<TimeoutException>());
+        Assert.That(await Wait.ForErrorAsync(call), Is.InstanceOf<TimeoutException>());
     }
 
     [Test]

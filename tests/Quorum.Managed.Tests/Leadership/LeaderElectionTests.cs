@@ -131,7 +131,7 @@ public sealed class LeaderElectionTests
             },
             new() { Grace = TimeSpan.Zero });
 
-        Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        Assert.That(await Wait.ForErrorAsync(run), Is.TypeOf<TimeoutException>());
         Assert.That(term.Ended.IsCompleted, Is.False);
         work.SetResult();
         await Wait.ForAsync(term.Ended);
@@ -151,7 +151,7 @@ public sealed class LeaderElectionTests
                 return work.Task;
             },
             new() { Grace = TimeSpan.Zero });
-        Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        Assert.That(await Wait.ForErrorAsync(run), Is.TypeOf<TimeoutException>());
 
         await Wait.ForAsync(election.DisposeAsync().AsTask());
 
