@@ -44,9 +44,10 @@ public sealed partial class DashboardTests : SimulatedFixture
         GatewayAnswer answer = await gateway.GetUntilAsync(
             "/metrics",
             static each => each.Body.Contains("# TYPE quorum_link_up", StringComparison.Ordinal)
+                && each.Body.Contains("# TYPE quorum_cluster_info", StringComparison.Ordinal)
                 && each.Body.Contains("# TYPE quorum_votes_to_spare", StringComparison.Ordinal)
                 && each.Body.Contains("# TYPE ha_cluster_pacemaker_nodes", StringComparison.Ordinal),
-            "the links, the votes and Pacemaker's answer");
+            "the links, the names, the votes and Pacemaker's answer");
         return [.. Types().Matches(answer.Body).Select(static match => match.Groups["name"].Value)];
     }
 
