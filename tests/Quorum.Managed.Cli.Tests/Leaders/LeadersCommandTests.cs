@@ -140,7 +140,11 @@ public sealed class LeadersCommandTests
         Assert.That(after.Error, Does.Contain("inquorate"));
         await stop.CancelAsync();
         end.SetResult();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+
+        // The work ignores its token, so its grace may have passed by now.
+        Assert.That(
+            await Wait.ForErrorAsync(leading),
+            Is.InstanceOf<OperationCanceledException>().Or.InstanceOf<TimeoutException>());
     }
 
     private static async Task<CpgConnection> JoinAsync(QuorumSimulator simulator, string group)

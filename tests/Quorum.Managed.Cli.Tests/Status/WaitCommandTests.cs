@@ -30,12 +30,16 @@ public sealed class WaitCommandTests
     [Test]
     public async Task Wait_without_a_daemon_is_unknown()
     {
+        long start = Environment.TickCount64;
         CommandRun run = await CommandRun.InvokeAsync(
             "wait", "--endpoint", CommandRun.NoSuchEndpoint, "--timeout", "300ms");
         Assert.That(run.ExitCode, Is.EqualTo(ExitCodes.Unknown));
 
-        // If the timer is late, the line "still waiting" comes first.
-        Assert.That(run.Error.TrimEnd().Split('\n')[^1], Does.StartWith("quorum: not quorate after 300 ms: unknown"));
+        // The line "still waiting" may come first only if the timer was that late.
+        bool isLate = Environment.TickCount64 - start >= WaitingNotice.Interval;
+        Assert.That(
+            isLate ? run.Error.TrimEnd().Split('\n')[^1] : run.Error,
+            Does.StartWith("quorum: not quorate after 300 ms: unknown"));
     }
 
     // As status does.
