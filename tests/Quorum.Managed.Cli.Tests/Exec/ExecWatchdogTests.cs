@@ -121,13 +121,18 @@ public sealed class ExecWatchdogTests : ExecFixture
         int command = await StartedAsync(exec);
         int guard = GuardOf(exec);
 
-        // The guard ends the run by itself, and exec can ask for the next one only when the guard is suspended.
-        // Living() already misses a process that is still dying, so this waits until the guard has reaped it.
-        exec.Signal(Stop);
-        await Wait.UntilAsync(() => StateOf(command) == 'X' && StateOf(guard) == 'S', "an idle guard");
-        Kill(guard, Stop);
-        exec.Signal(Continue);
-        await StartedAsync(exec);
+        // If exec is suspended just before its own SIGCONT to the guard, it wakes the guard, which is then not silent.
+        for (int run = 0; run < 3 && IsAlive(guard); run++)
+        {
+            // The guard ends the run by itself, and exec can ask for the next one only when the guard is suspended.
+            // Living() already misses a process that is still dying, so this waits until the guard has reaped it.
+            exec.Signal(Stop);
+            await Wait.UntilAsync(() => StateOf(command) == 'X' && StateOf(guard) == 'S', "an idle guard");
+            Kill(guard, Stop);
+            exec.Signal(Continue);
+            command = await StartedAsync(exec);
+        }
+
         await SaysAsync(exec, "so exec kills it with SIGKILL and replaces it");
         Assert.That(IsAlive(guard), Is.False);
     }
