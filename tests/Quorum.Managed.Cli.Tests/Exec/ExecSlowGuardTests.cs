@@ -42,6 +42,27 @@ public sealed class ExecSlowGuardTests : ExecFixture
         await NothingLivesAsync();
     }
 
+    [Test]
+    public async Task Guard_that_falls_silent_between_two_runs_is_replaced()
+    {
+        await using NodeProcess exec = Exec(Obedient, "--restart", "--max-staleness", Staleness);
+        int command = await StartedAsync(exec);
+        int guard = GuardOf(exec);
+
+        // The guard ends the run by itself, and exec can ask for the next one only when the guard is held.
+        // Living() already misses a process that is still dying, so this waits until the guard has reaped it.
+        exec.Signal((int)SignalNumber.Stop);
+        await Wait.UntilAsync(() => StateOf(command) == 'X' && StateOf(guard) == 'S', "an idle guard");
+        await using NodeProcess tracer = Start("python3", "-c", Hold, $"{guard}");
+        await ReadAsync(tracer, "held");
+        exec.Signal((int)SignalNumber.Continue);
+        await SaysAsync(exec, "so exec kills it with SIGKILL and replaces it");
+        await GoneAsync(guard);
+
+        tracer.CloseInput();
+        await StartedAsync(exec);
+    }
+
     // Only the end of the lease can end this command: both graces would outlast the test. cat is a child of exec
     // and no part of the command, so it must live to pass the line on.
     [Test]

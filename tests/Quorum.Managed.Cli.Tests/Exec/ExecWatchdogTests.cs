@@ -115,29 +115,6 @@ public sealed class ExecWatchdogTests : ExecFixture
     }
 
     [Test]
-    public async Task Guard_that_falls_silent_between_two_runs_is_replaced()
-    {
-        await using NodeProcess exec = Exec(Obedient, "--restart", "--max-staleness", Staleness);
-        int command = await StartedAsync(exec);
-        int guard = GuardOf(exec);
-
-        // If exec is suspended just before its own SIGCONT to the guard, it wakes the guard, which is then not silent.
-        for (int run = 0; run < 3 && IsAlive(guard); run++)
-        {
-            // The guard ends the run by itself, and exec can ask for the next one only when the guard is suspended.
-            // Living() already misses a process that is still dying, so this waits until the guard has reaped it.
-            exec.Signal(Stop);
-            await Wait.UntilAsync(() => StateOf(command) == 'X' && StateOf(guard) == 'S', "an idle guard");
-            Kill(guard, Stop);
-            exec.Signal(Continue);
-            command = await StartedAsync(exec);
-        }
-
-        await SaysAsync(exec, "so exec kills it with SIGKILL and replaces it");
-        Assert.That(IsAlive(guard), Is.False);
-    }
-
-    [Test]
     public async Task Signals_to_execs_group_spare_the_guard([Values(Stop, NodeProcess.Kill)] int signal)
     {
         await using NodeProcess exec = Start(
