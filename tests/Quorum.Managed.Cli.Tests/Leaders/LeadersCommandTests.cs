@@ -126,8 +126,7 @@ public sealed class LeadersCommandTests
         await using LeaderElection election = new(
             _name, new() { Connection = new() { Endpoint = QuorumEndpoint.Parse(node.Endpoint) } });
         TaskCompletionSource end = new();
-        using CancellationTokenSource stop = new();
-        Task<bool> leading = election.RunWhileLeaderAsync((_, _) => end.Task, cancellationToken: stop.Token);
+        Task<bool> leading = election.RunWhileLeaderAsync((_, _) => end.Task);
         CommandRun before = await RunAsync(node, "wait", "--leader", _name);
         Assert.That(before.ExitCode, Is.EqualTo(ExitCodes.Done), before.Error);
 
@@ -138,13 +137,10 @@ public sealed class LeadersCommandTests
             static run => run.ExitCode != ExitCodes.Unknown);
         Assert.That(after.ExitCode, Is.EqualTo(ExitCodes.NotQuorate), after.Out + after.Error);
         Assert.That(after.Error, Does.Contain("inquorate"));
-        await stop.CancelAsync();
-        end.SetResult();
 
-        // The work ignores its token, so its grace may have passed by now.
-        Assert.That(
-            await Wait.ForErrorAsync(leading),
-            Is.InstanceOf<OperationCanceledException>().Or.InstanceOf<TimeoutException>());
+        // The work ignores its token, so its grace passes.
+        Assert.That(await Wait.ForErrorAsync(leading), Is.TypeOf<TimeoutException>());
+        end.SetResult();
     }
 
     private static async Task<CpgConnection> JoinAsync(QuorumSimulator simulator, string group)

@@ -46,10 +46,8 @@ public sealed class WaitingNoticeTests
         Assert.That(run.Error, Does.Contain(empty));
 
         // If the first attempt is slow, a line without its error comes first.
-        Assert.That(
-            run.Error.Split('\n').Count(line => line.Contains("still waiting") && line.Contains(empty)),
-            Is.LessThanOrEqualTo(1),
-            run.Error);
+        IEnumerable<string> lines = run.Error.Split('\n').Where(static line => line.Contains("still waiting"));
+        Assert.That(lines.Select(line => line.Contains(empty)), Is.Unique, run.Error);
     }
 
     [Test]
