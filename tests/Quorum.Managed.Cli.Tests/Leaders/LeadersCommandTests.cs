@@ -126,7 +126,13 @@ public sealed class LeadersCommandTests
         await using LeaderElection election = new(
             _name, new() { Connection = new() { Endpoint = QuorumEndpoint.Parse(node.Endpoint) } });
         TaskCompletionSource end = new();
-        Task<bool> leading = election.RunWhileLeaderAsync((_, _) => end.Task);
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<bool> leading = election.RunWhileLeaderAsync((_, _) =>
+        {
+            started.TrySetResult();
+            return end.Task;
+        });
+        await Wait.ForAsync(started.Task);
         CommandRun before = await RunAsync(node, "wait", "--leader", _name);
         Assert.That(before.ExitCode, Is.EqualTo(ExitCodes.Done), before.Error);
 

@@ -41,13 +41,15 @@ public sealed class WaitingNoticeTests
             TimeSpan.FromSeconds(5),
             limit => CommandRun.InvokeAsync(
                 "wait", "--endpoint", simulator.Endpoint, "--shm-dir", empty, "--timeout", $"{limit.TotalSeconds}s"),
-            run => run.Error.Contains(empty, StringComparison.Ordinal));
+            run => NamesFolder(run).Contains(true));
         Directory.Delete(empty);
-        Assert.That(run.Error, Does.Contain(empty));
 
         // If the first attempt is slow, a line without its error comes first.
-        IEnumerable<string> lines = run.Error.Split('\n').Where(static line => line.Contains("still waiting"));
-        Assert.That(lines.Select(line => line.Contains(empty)), Is.Unique, run.Error);
+        Assert.That(NamesFolder(run), Has.Member(true).And.Unique, run.Error);
+
+        IEnumerable<bool> NamesFolder(CommandRun run) => run.Error.Split('\n')
+            .Where(static line => line.Contains("still waiting"))
+            .Select(line => line.Contains(empty));
     }
 
     [Test]
