@@ -140,11 +140,12 @@ public sealed class PackageTests
             "--no-build", "-o", Path.Combine(folder, "bin"));
         string script = Path.Combine(folder, "quorum.fsx");
         File.Copy(Path.Combine(Repository.Root, "samples/Script/quorum.fsx"), script);
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
-        string output = await PackageFeed.RunAsync("dotnet", "fsi", script, simulator.Endpoint);
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
+        string[] command = Urgent.Command("dotnet", "fsi", script, simulator.Endpoint);
+        string output = await PackageFeed.RunAsync(command);
         Assert.That(output, Does.Contain("quorate"));
         simulator.Cluster.Partition([1], [2, 3]);
-        CommandResult inquorate = await PackageFeed.EndAsync("dotnet", "fsi", script, simulator.Endpoint);
+        CommandResult inquorate = await PackageFeed.EndAsync(command);
         Assert.That((inquorate.ExitCode, inquorate.Output.Trim()), Is.EqualTo((1, "not quorate")), inquorate.Error);
     }
 
@@ -159,9 +160,9 @@ public sealed class PackageTests
         await File.WriteAllTextAsync(
             Path.Combine(project, "Program.cs"), Between(PackageFeed.Read("README.md"), "```csharp\n", "```"));
         await PackageFeed.BuildAsync(project);
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", Path.Combine(project, "out/Reader.dll")],
+            Urgent.Command("dotnet", Path.Combine(project, "out/Reader.dll")),
             [new("QUORUM_ENDPOINT", simulator.Endpoint)],
             keepOutput: true);
         await program.ReadUntilAsync(static line => line == "quorate now: True", Patience);

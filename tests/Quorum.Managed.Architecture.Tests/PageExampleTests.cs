@@ -31,9 +31,9 @@ public sealed partial class PageExampleTests
             Path.Combine(project, "Program.cs"), PackageFeed.WithOwnElections(string.Concat(BlocksOf(page, source))));
         await PackageFeed.BuildAsync(project);
 
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", Path.Combine(project, "out/Example.dll")],
+            Urgent.Command("dotnet", Path.Combine(project, "out/Example.dll")),
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
         await program.ReadUntilAsync(line => line.Contains(expected, StringComparison.Ordinal), Wait.Bound);

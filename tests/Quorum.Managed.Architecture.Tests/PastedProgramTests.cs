@@ -16,7 +16,7 @@ public sealed class PastedProgramTests
     {
         string[] examples = PackageFeed.Read($"src/{package}/README.md").Split("```csharp\n")[1..];
         Assert.That(examples, Is.Not.Empty);
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         foreach ((int index, string example) in examples.Index())
         {
             string[] codeAndText = example.Split("```", 2);
@@ -24,7 +24,8 @@ public sealed class PastedProgramTests
             string project = await PackageFeed.WriteProjectAsync(
                 name, codeAndText[0], PackageFeed.Reference(package), warningsAreErrors: true);
             await PackageFeed.BuildAsync(project);
-            string output = await PackageFeed.RunAsync("dotnet", $"{project}/out/{name}.dll", simulator.Address.Value);
+            string output = await PackageFeed.RunAsync(
+                Urgent.Command("dotnet", $"{project}/out/{name}.dll", simulator.Address.Value));
             Assert.That(codeAndText[1], Does.Contain($"prints `{output.TrimEnd()}`"));
         }
     }

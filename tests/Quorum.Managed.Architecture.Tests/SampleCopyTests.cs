@@ -169,9 +169,9 @@ public sealed class SampleCopyTests
     [Test]
     public async Task Program_of_the_man_page_prints_both_callbacks_with_its_context_until_the_daemon_ends()
     {
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", ProgramOf("Callbacks")],
+            Urgent.Command("dotnet", ProgramOf("Callbacks")),
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
         Assert.That(await program.ReadLineAsync(Patience), Is.EqualTo("quorum type: Set"));
@@ -199,9 +199,9 @@ public sealed class SampleCopyTests
     [TestCase("Worker", "Application started")]
     public async Task Copied_sample_runs(string sample, string line, params string[] arguments)
     {
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", ProgramOf(sample), .. arguments],
+            Urgent.Command(["dotnet", ProgramOf(sample), .. arguments]),
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
         await program.ReadUntilAsync(each => each.Contains(line, StringComparison.Ordinal), Patience);
@@ -210,7 +210,7 @@ public sealed class SampleCopyTests
     [Test]
     public async Task Partition_prints_the_loss_of_quorum_and_its_return()
     {
-        string output = await PackageFeed.RunAsync("dotnet", ProgramOf("Partition"));
+        string output = await PackageFeed.RunAsync(Urgent.Command("dotnet", ProgramOf("Partition")));
         Assert.That(output, Does.Match(@"(?s)Quorate = True.*Left = \[2 3\].*Quorate = False.*Quorate = True"));
     }
 

@@ -11,7 +11,7 @@ public class ReadmeTests : CorosyncFixture
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync();
         await using NodeProcess sample =
-            cluster.Node(1).Start("dotnet", Path.Combine(AppContext.BaseDirectory, "Quickstart.dll"));
+            cluster.Node(1).StartUrgent("dotnet", Path.Combine(AppContext.BaseDirectory, "Quickstart.dll"));
         string? answer = await sample.ReadLineAsync(Patience);
         string? nodeList = await sample.ReadLineAsync(Patience);
         string? quorum = await sample.ReadLineAsync(Patience);

@@ -63,5 +63,5 @@ public sealed class TableSampleTests : CorosyncFixture
     }
 
     private static NodeProcess Start(CorosyncCluster cluster, int node) =>
-        cluster.Node(node).Start("dotnet", Path.Combine(AppContext.BaseDirectory, "Table.dll"), "3");
+        cluster.Node(node).StartUrgent("dotnet", Path.Combine(AppContext.BaseDirectory, "Table.dll"), "3");
 }

@@ -93,10 +93,10 @@ public sealed class RecipeTests : CorosyncFixture
         bool CanRun(RecipeJob job) => nodes != 2 || job.Recipe.Need != Need.Lead;
 
         // These two samples connect once, with the library's own timeout. So they start before the jobs make load.
-        await using NodeProcess quickstart = survivor.Start(Recipe.Sample("Quickstart"));
+        await using NodeProcess quickstart = survivor.StartUrgent(Recipe.Sample("Quickstart"));
         Assert.That(await quickstart.ReadUntilAsync(static _ => true, Bound), Is.EqualTo("quorate now: True"));
         await quickstart.ReadUntilAsync(static line => line.Contains("Left = ", StringComparison.Ordinal), Bound);
-        await using NodeProcess callbacks = survivor.Start(Recipe.Sample("Callbacks"));
+        await using NodeProcess callbacks = survivor.StartUrgent(Recipe.Sample("Callbacks"));
         await callbacks.ReadUntilAsync(static line => line.EndsWith("quorate True", StringComparison.Ordinal), Bound);
 
         RecipeJob[] lost = [.. recipes.Select(recipe => new RecipeJob(recipe, lostNode))];

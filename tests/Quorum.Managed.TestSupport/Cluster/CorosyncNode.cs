@@ -64,11 +64,8 @@ public sealed class CorosyncNode
     public NodeProcess Start(params string[] command) =>
         _cluster.StartScript(["exec", Id.ToString(CultureInfo.InvariantCulture), .. command]);
 
-    /// <summary>
-    /// As <see cref="Start"/>, for a command that has to keep a lease or a term. It gets the processor before the
-    /// compilers and the other tests, as corosync does.
-    /// </summary>
-    public NodeProcess StartUrgent(params string[] command) => Start(["nice", "-n", "-10", .. command]);
+    /// <summary>As <see cref="Start"/>, for a command that is <see cref="Urgent"/>.</summary>
+    public NodeProcess StartUrgent(params string[] command) => Start(Urgent.Command(command));
 
     private static int FirstNumber(string line) => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture);
 

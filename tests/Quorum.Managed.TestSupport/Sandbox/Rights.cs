@@ -18,6 +18,10 @@ public static class Rights
         ? Namespaces.Value
         : Try("needs root or a user namespace", "unshare", "--map-root-user", "--mount", "true"));
 
+    // nice would only warn.
+    private static readonly Lazy<string?> Priority = new(static () => TryAsRoot(
+        "to raise a priority", "sh", "-c", "renice -n -10 -p $$ >/dev/null"));
+
     /// <summary>Why this process cannot make mount and PID namespaces as root.</summary>
     public static string? WhyNoNamespaces => Namespaces.Value;
 
@@ -26,6 +30,9 @@ public static class Rights
 
     /// <summary>Why this process cannot mount, not even as the root of a user namespace.</summary>
     public static string? WhyNoMounts => Mounts.Value;
+
+    /// <summary>Why this process cannot give another one a higher priority.</summary>
+    public static string? WhyNoPriority => Priority.Value;
 
     private static string? TryAsRoot(string purpose, params string[] command) => Environment.IsPrivilegedProcess
         ? Try($"root lacks the right {purpose}", command)
