@@ -11,10 +11,12 @@ using Quorum.Managed.AotSmoke;
 using Quorum.Managed.Hosting;
 using Quorum.Managed.Testing;
 
-using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
+TimeSpan patience = TimeSpan.FromMinutes(2);
+using CancellationTokenSource limit = new(patience);
 await using SimulatorGroup nodes = SimulatorGroup.Start(3);
 QuorumEndpoint endpoint = QuorumEndpoint.Parse(nodes[1].Endpoint);
-await using (QuorumConnection connection = await QuorumConnection.ConnectAsync(new() { Endpoint = endpoint }))
+QuorumConnectionOptions options = new() { Endpoint = endpoint, ConnectTimeout = patience, RequestTimeout = patience };
+await using (QuorumConnection connection = await QuorumConnection.ConnectAsync(options))
 {
     Console.WriteLine($"connection: quorate {await connection.GetQuorateAsync()}");
 }

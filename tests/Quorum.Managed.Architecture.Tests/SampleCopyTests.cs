@@ -153,7 +153,7 @@ public sealed class SampleCopyTests
 
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });
         await using NodeProcess image =
-            cluster.Node(1).Start("bash", "-c", Podman + string.Join('\n', commands), folder);
+            cluster.Node(1).StartUrgent("bash", "-c", Podman + string.Join('\n', commands), folder);
         await ReadAsync("quorate True");
         await cluster.PartitionAsync("1", "2");
         await ReadAsync("members [1], joined [], left [2]");
@@ -218,8 +218,9 @@ public sealed class SampleCopyTests
     [Test]
     public async Task Harness_measures_each_of_its_cases()
     {
+        string results = Path.Combine(Copies, "results");
         string output = await PackageFeed.RunAsync(
-            "dotnet", ProgramOf("Harness"), "--job", "dry", "--artifacts", Path.Combine(Copies, "results"));
+            Urgent.Command("dotnet", ProgramOf("Harness"), "--job", "dry", "--artifacts", results));
         Assert.That(
             output.Split('\n').Where(static line => line.StartsWith("| GetQuorate", StringComparison.Ordinal)),
             Has.Exactly(4).Items.And.All.Match(@"\| +[\d,.]+ \w?s \|"),
