@@ -12,7 +12,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PEER = ROOT / "tests/Quorum.Managed.TestPeer/bin/Release/net10.0/Quorum.Managed.TestPeer.dll"
+PEER = ROOT / "tests/Quorum.Managed.TestPeer/bin/Release/net11.0/Quorum.Managed.TestPeer.dll"
 BEFORE, AFTER = 2.0, 14.0  # What the picture shows, in seconds from the cut.
 LEFT, SECOND, LANE, TOP = 190, 40, 30, 52
 LIVE, LEASED, TEXT = "#57ab5a", "#539bf5", "#cdd9e5"

@@ -23,7 +23,7 @@ def run():
     pid, terminal = pty.fork()
     if pid == 0:
         os.environ.update(TERM="xterm-256color", LC_ALL="C.UTF-8")
-        program = ROOT / "src/Quorum.Managed.Cli/bin/Release/net10.0/quorum.dll"
+        program = ROOT / "src/Quorum.Managed.Cli/bin/Release/net11.0/quorum.dll"
         os.execvp("dotnet", ["dotnet", str(program), "demo"])
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", LINES, COLUMNS, 0, 0))
     data = b""

@@ -35,7 +35,7 @@ if [[ -z ${DOTNET_BENCHMARKS_NO_BUILD-} ]]; then
     fi
 fi
 
-benchmarks=(dotnet benchmarks/Quorum.Managed.Benchmarks/bin/Release/net10.0/Quorum.Managed.Benchmarks.dll)
+benchmarks=(dotnet benchmarks/Quorum.Managed.Benchmarks/bin/Release/net11.0/Quorum.Managed.Benchmarks.dll)
 case ${1-} in
 build) ;;
 micro | dry) exec "${benchmarks[@]}" "$@" ;;

@@ -17,7 +17,6 @@ case ${2:-$(uname -m)} in
 esac
 command -v dotnet >/dev/null || fail "the .NET SDK is missing: https://dot.net"
 command -v clang >/dev/null || fail "clang is missing. Debian: apt-get install clang"
-deploy/check-runtime.sh --warn
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

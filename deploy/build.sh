@@ -20,7 +20,6 @@ esac
 command -v dotnet >/dev/null || fail "the .NET SDK is missing: https://dot.net"
 command -v clang >/dev/null || fail "clang is missing. Debian: apt-get install clang"
 command -v ld.lld >/dev/null || fail "lld is missing. Debian: apt-get install lld"
-deploy/check-runtime.sh --warn
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -25,7 +25,6 @@ fi
 command -v dotnet >/dev/null || fail "the .NET SDK is missing: https://dot.net"
 command -v clang >/dev/null || fail "clang is missing. Debian: apt-get install clang"
 command -v ld.lld >/dev/null || fail "lld is missing. Debian: apt-get install lld"
-deploy/check-runtime.sh --warn
 mkdir -p "$target" || fail "cannot make the directory $target"
 
 work=$(mktemp -d)

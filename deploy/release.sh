@@ -20,7 +20,7 @@
 # PublicAPI.Shipped.txt and stops, so that you can read the change and commit it. A pre-release promises nothing.
 #
 # The libraries must be built with the packages on record (src/*/packages.lock.json), except those whose version the .NET
-# SDK chooses. QUORUM_UNLOCKED=1 leaves out that check. The SDK must be new enough: deploy/check-runtime.sh.
+# SDK chooses. QUORUM_UNLOCKED=1 leaves out that check.
 set -euo pipefail
 # The locale decides which letters a range has, and the order of the files in SHA256SUMS.
 export LC_ALL=C
@@ -54,8 +54,7 @@ done
 deploy/check-version.sh "$version" || fail "this version is taken"
 grep -qE "^## ${version//./\\.}( |\$)" CHANGELOG.md ||
     fail "CHANGELOG.md has no section '## $version': write it there as '## $version (unreleased)', and commit that"
-step "checking the SDK and the public API"
-deploy/check-runtime.sh || fail "no release is made with this SDK"
+step "checking the public API"
 if [[ $version != *-* ]]; then
     for new in src/*/PublicAPI.Unshipped.txt; do
         grep -q '^[^#]' "$new" || continue

@@ -10,7 +10,7 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
 assemblies=()
 for name in Quorum.Managed{,.Protocol,.Ipc,.Testing,.Hosting,.AspNetCore,.OpenTelemetry}; do
-    assemblies+=("src/$name/bin/Release/net10.0/$name.dll")
+    assemblies+=("src/$name/bin/Release/net11.0/$name.dll")
     [[ -e ${assemblies[-1]} ]] || dotnet build "src/$name" -c Release -v quiet -nologo
 done
 dotnet tool restore >/dev/null

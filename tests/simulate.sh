@@ -23,4 +23,4 @@ if ! output=$(dotnet build "$project" -c Release -v q -nologo -p:RunAnalyzers=fa
     exit 2
 fi
 
-exec dotnet "$project/bin/Release/net10.0/Quorum.Managed.Simulation.Tests.dll" "$@"
+exec dotnet "$project/bin/Release/net11.0/Quorum.Managed.Simulation.Tests.dll" "$@"

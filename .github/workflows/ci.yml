@@ -20,7 +20,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           # An empty folder. In the default folder, global.json would choose the runner's own, older SDK.
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: dotnet test tests/Quorum.Managed.Desktop.Tests
       # The commands of docs/install.md.
       - run: dotnet new console -o ../service

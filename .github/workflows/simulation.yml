@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           # An empty folder. In the default folder, global.json would choose the runner's own, older SDK.
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet

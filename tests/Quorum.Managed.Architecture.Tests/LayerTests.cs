@@ -173,7 +173,7 @@ public sealed partial class LayerTests
     private static PEReader Open(string project)
     {
         string assembly = project switch { Cli => "quorum", Gateway => "quorum-gateway", _ => project };
-        string framework = project is Analyzers or CodeFixes ? "netstandard2.0" : "net10.0";
+        string framework = project is Analyzers or CodeFixes ? "netstandard2.0" : "net11.0";
         string folder = Path.Combine(Repository.Root, "src", project, "bin", Build.Configuration, framework);
         return new PEReader(File.OpenRead(Path.Combine(folder, assembly + ".dll")));
     }

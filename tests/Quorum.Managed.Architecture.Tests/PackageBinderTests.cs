@@ -28,7 +28,7 @@ public sealed class PackageBinderTests
         "Binder",
         Program,
         PackageFeed.Reference("Quorum.Managed.Hosting")
-            + PackageFeed.Reference("Microsoft.Extensions.Hosting", "10.0.15"));
+            + PackageFeed.Reference("Microsoft.Extensions.Hosting", "11.0.0"));
 
     [TestCase("build -p:EnableConfigurationBindingGenerator=true", true)]
     [TestCase("build", false, Category = Lane.Rare)]

@@ -12,6 +12,9 @@ namespace Quorum.Managed.Architecture.Tests;
 [Category(Lane.Slow)]
 public sealed class PackageContentTests
 {
+    // A package without files for our framework gives those of the one before.
+    private static readonly string[] Frameworks = ["net11.0", "net10.0"];
+
     private static readonly string Unpacked = Path.Combine(PackageFeed.Folder, "unpacked");
 
     private static IEnumerable<string> Ids => PackageFeed.Ids;
@@ -54,7 +57,7 @@ public sealed class PackageContentTests
     [TestCaseSource(nameof(Ids))]
     public void Package_has_no_file_that_lets_an_older_framework_restore_it(string id) => Assert.That(
         Files($"{Unpacked}/{id}", "*").Select(file => Path.GetRelativePath($"{Unpacked}/{id}", file)),
-        Has.None.Match(@"^(lib|ref|build\w*|content\w*)/(?!net10\.0/)"));
+        Has.None.Match(@"^(lib|ref|build\w*|content\w*)/(?!net11\.0/)"));
 
     [Test]
     public void Static_linker_is_given_each_native_function_that_the_libraries_import()
@@ -68,7 +71,7 @@ public sealed class PackageContentTests
                 let library = reader.GetModuleReference(import.Module)
                 select $"{reader.GetString(library.Name)}!{reader.GetString(import.Name)}");
         IEnumerable<string> named = XDocument
-            .Load($"{Unpacked}/Quorum.Managed.Ipc/buildTransitive/net10.0/Quorum.Managed.Ipc.targets")
+            .Load($"{Unpacked}/Quorum.Managed.Ipc/buildTransitive/net11.0/Quorum.Managed.Ipc.targets")
             .Descendants("_QuorumManagedLibc")
             .SelectMany(static item => item.Attribute("Include")!.Value.Split(';'), static (_, name) => "libc!" + name);
 
@@ -81,14 +84,19 @@ public sealed class PackageContentTests
         Directory.GetFiles(folder, pattern, SearchOption.AllDirectories);
 
     // Without analyzers, which get their references from the compiler.
-    private static IEnumerable<string> AssembliesOf(string package) =>
-        Files(package, "*.dll").Where(static file => file.Contains("/net10.0/", StringComparison.Ordinal));
+    private static IEnumerable<string> AssembliesOf(string package) => OfNearestFramework(
+        Files(package, "*.dll"), static (file, name) => file.Contains($"/{name}/", StringComparison.Ordinal));
+
+    private static T[] OfNearestFramework<T>(IEnumerable<T> all, Func<T, string, bool> isFor) =>
+        Frameworks.Select(name => all.Where(each => isFor(each, name)).ToArray())
+            .FirstOrDefault(static found => found.Length > 0, []);
 
     // The folders of a package and of those that it asks for, as far as this build has restored them.
     private static IEnumerable<string> WithDependencies(string package) =>
-        XDocument.Load(Files(package, "*.nuspec").Single()).Descendants()
-            .Where(static each => each.Name.LocalName == "dependency")
-            .Where(static each => (string?)each.Parent!.Attribute("targetFramework") == "net10.0")
+        OfNearestFramework(
+                XDocument.Load(Files(package, "*.nuspec").Single()).Descendants(),
+                static (group, name) => (string?)group.Attribute("targetFramework") == name)
+            .Elements().Where(static each => each.Name.LocalName == "dependency")
             .Select(static each => FolderOf(each.Attribute("id")!.Value, each.Attribute("version")!.Value))
             .Where(Directory.Exists).SelectMany(WithDependencies).Append(package);
 

@@ -290,7 +290,7 @@ public sealed class PackageInstallTests
         "repository/service/service.csproj",
         $"""
         <Project Sdk="Microsoft.NET.Sdk">
-          <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+          <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
           <ItemGroup>{references}</ItemGroup>
         </Project>
         """);

@@ -190,7 +190,7 @@ public sealed class PackageTests
         CommandResult result = await pack.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         await ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(folder).Single(), folder);
-        using PEReader assembly = new(File.OpenRead(Path.Combine(folder, $"lib/net10.0/{Id}.dll")));
+        using PEReader assembly = new(File.OpenRead(Path.Combine(folder, $"lib/net11.0/{Id}.dll")));
         using MetadataReaderProvider symbols = assembly.ReadEmbeddedPortablePdbDebugDirectoryData(
             assembly.ReadDebugDirectory().Single(
                 static entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb));
@@ -212,7 +212,7 @@ public sealed class PackageTests
             Path.Combine(project, "Wary.csproj"),
             """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup><PackageReference Include="Quorum.Managed" Version="*" /></ItemGroup>
             </Project>
             """);
@@ -264,14 +264,13 @@ public sealed class PackageTests
         return text[start..text.IndexOf(to, start, StringComparison.Ordinal)];
     }
 
-    // With an older patch than the newest: a package that asked for a newer one would fail here (NU1605).
+    // With the first patch: a package that asked for a newer one would fail here (NU1605).
     private static Task<string> WriteProjectAsync(string name, string program, bool warningsAreErrors) =>
         PackageFeed.WriteProjectAsync(
             name,
             program,
             PackageFeed.Reference("Quorum.Managed.Hosting")
                 + PackageFeed.Reference("Quorum.Managed.Testing")
-                + PackageFeed.Reference("Microsoft.Extensions.Hosting.Abstractions", "10.0.12")
-                + PackageFeed.Reference("Microsoft.Extensions.Logging", "10.0.12"),
+                + PackageFeed.Reference("Microsoft.Extensions.Logging", "11.0.0"),
             warningsAreErrors);
 }

@@ -8,6 +8,8 @@ namespace Quorum.Managed.Architecture.Tests;
 [Category(Lane.Slow)]
 public sealed class PackageWorkerTests
 {
+    private const int Aborted = 134;
+
     // The work ignores its cancellation, and ends as its input says. The program imports a function that Linux lacks.
     private const string Program =
         """
@@ -74,6 +76,7 @@ public sealed class PackageWorkerTests
     [TestCase("8.0.0")]
     [TestCase("9.0.9", Category = Lane.Rare)]
     [TestCase("10.0.0", Category = Lane.Rare)]
+    [TestCase("11.0.0")]
     public async Task Worker_builds_without_a_warning_and_follows_the_options_of_its_host(string version)
     {
         string name = "Host" + version;
@@ -82,7 +85,9 @@ public sealed class PackageWorkerTests
         Assert.That(
             await File.ReadAllTextAsync($"{project}/out/{name}.deps.json"),
             Does.Contain($"\"Microsoft.Extensions.Hosting/{version}\""));
-        await AssertEndsAsync("dotnet", $"{project}/out/{name}.dll");
+
+        // From version 11 on, the host throws the service's exception, and this Main does not catch it.
+        await AssertEndsAsync(Version.Parse(version).Major < 11 ? 1 : Aborted, "dotnet", $"{project}/out/{name}.dll");
     }
 
     [TestCase("PublishTrimmed")]
@@ -95,7 +100,7 @@ public sealed class PackageWorkerTests
         await PackageFeed.RunAsync(
             "dotnet", "publish", project, $"-p:{property}=true", "-p:TreatWarningsAsErrors=true",
             "-o", $"{project}/out");
-        await AssertEndsAsync($"{project}/out/{property}");
+        await AssertEndsAsync(1, $"{project}/out/{property}");
     }
 
     // Only a library of the program names our package.
@@ -107,7 +112,7 @@ public sealed class PackageWorkerTests
         Corosync.Require(Assert.Ignore, Assert.Fail);
         string library = await PackageFeed.WriteProjectAsync("Between", program: null, Ours);
         string project = await PackageFeed.WriteProjectAsync(
-            "Static", Program, $"""<ProjectReference Include="{library}/Between.csproj" />{Host("10.0.15")}""");
+            "Static", Program, $"""<ProjectReference Include="{library}/Between.csproj" />{Host("11.0.0")}""");
         await LinkStaticallyAsync(project);
 
         await using CorosyncCluster cluster = await CorosyncCluster.StartAsync(new() { Nodes = 2 });
@@ -155,7 +160,7 @@ public sealed class PackageWorkerTests
     private static Task<string> ReadAsync(NodeProcess worker, string text) =>
         worker.ReadUntilAsync(line => line.Contains(text, StringComparison.Ordinal), Wait.Bound);
 
-    private static async Task AssertEndsAsync(params string[] program)
+    private static async Task AssertEndsAsync(int exitCodeOfFailure, params string[] program)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess slow = await StartAsync("StopHost");
@@ -166,7 +171,7 @@ public sealed class PackageWorkerTests
 
         await using NodeProcess failed = await StartAsync("StopHost");
         await failed.WriteLineAsync("fail");
-        Assert.That((await failed.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(1), "a failure");
+        Assert.That((await failed.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(exitCodeOfFailure), "a failure");
 
         await using NodeProcess ignored = await StartAsync("Ignore");
         await ignored.WriteLineAsync("fail");

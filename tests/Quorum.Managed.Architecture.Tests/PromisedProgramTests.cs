@@ -36,7 +36,7 @@ public sealed partial class PromisedProgramTests
             Repository.Root, Promised, Checkout);
     }
 
-    // Users upgrade a copied sample by changing the version in its project file.
+    // Users upgrade a copied sample by changing the version and the framework in its project file.
     [Test]
     public async Task Samples_compile()
     {
@@ -45,6 +45,7 @@ public sealed partial class PromisedProgramTests
         {
             string text = await File.ReadAllTextAsync(project);
             Assert.That(text, Does.Match(OurVersion()), $"the version of our packages in {project}");
+            text = text.Replace(">net10.0<", ">net11.0<", StringComparison.Ordinal);
             await File.WriteAllTextAsync(project, OurVersion().Replace(text, Build.Version));
         }
 
@@ -138,7 +139,7 @@ public sealed partial class PromisedProgramTests
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <OutputType>{output}</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>

@@ -101,7 +101,7 @@ public sealed class ReleaseTests
         Assert.That(text, Does.Contain($"<version>{Version}</version>").And.Contain($"<projectUrl>{Url}</projectUrl>"));
         Assert.That(Read("README.md"), Does.Contain($"]({Url}/blob/v{Version}/protocol-docs/README.md)"));
         Assert.That(
-            Read($"lib/net10.0/{Id}.xml"),
+            Read($"lib/net11.0/{Id}.xml"),
             Does.Contain($"<see href=\"{Url}/blob/v{Version}/protocol-docs/"), "links of comments");
 
         string Read(string name)
@@ -114,8 +114,8 @@ public sealed class ReleaseTests
     [Test]
     public void Bill_of_materials_names_the_package_and_its_version()
     {
-        JsonElement component = JsonDocument.Parse(File.ReadAllText(Path.Combine(Release, $"{Id}.{Version}.cdx.json")))
-            .RootElement.GetProperty("metadata").GetProperty("component");
+        JsonElement component = JsonElement.Parse(File.ReadAllText(Path.Combine(Release, $"{Id}.{Version}.cdx.json")))
+            .GetProperty("metadata").GetProperty("component");
         Assert.That(component.GetProperty("name").GetString(), Is.EqualTo(Id));
         Assert.That(component.GetProperty("version").GetString(), Is.EqualTo(Version));
     }
@@ -263,7 +263,7 @@ public sealed class ReleaseTests
     [Test]
     public async Task Each_step_is_printed_before_it_runs()
     {
-        string path = await StandInAsync("dotnet", "echo 10.0.99; case $1$PWD in pack*/another/folder) exit 1; esac");
+        string path = await StandInAsync("dotnet", "case $1$PWD in pack*/another/folder) exit 1; esac");
         CommandResult result = await TryAsync(
             "env", path, Path.Combine(_source, "deploy/release.sh"), Version, Path.Combine(_folder, "refused"), Id);
         Assert.That(
@@ -276,29 +276,13 @@ public sealed class ReleaseTests
     public async Task Tool_that_cannot_be_restored_stops_a_release_before_anything_is_built()
     {
         string calls = Path.Combine(_folder, "calls");
-        string path = await StandInAsync("dotnet", $"echo $1 >>'{calls}'; echo 10.0.99; [ $1 != tool ]");
+        string path = await StandInAsync("dotnet", $"echo $1 >>'{calls}'; [ $1 != tool ]");
         string target = Path.Combine(_folder, "refused");
         CommandResult result =
             await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target, Id);
         Assert.That((result.ExitCode, Directory.Exists(target)), Is.EqualTo((1, false)));
         Assert.That(result.Error, Does.Contain("cannot be restored. Is NuGet reachable?"));
-        Assert.That(await File.ReadAllLinesAsync(calls), Is.EqualTo(["msbuild", "tool"]));
-    }
-
-    [TestCase("10.0.0")]
-    [TestCase("10.0.9")]
-    [TestCase("10.0.0-rc.2.25502.107")]
-    public async Task Runtime_that_may_lose_a_work_item_stops_a_release_and_is_named_in_other_builds(string runtime)
-    {
-        string path = await StandInAsync("dotnet", "echo " + runtime);
-        string target = Path.Combine(_folder, "refused");
-        CommandResult release =
-            await TryAsync("env", path, Path.Combine(_source, "deploy/release.sh"), Version, target);
-        Assert.That((release.ExitCode, Directory.Exists(target)), Is.EqualTo((1, false)));
-        Assert.That(release.Error, Does.Contain($"this SDK has .NET {runtime}.").And.Contain("no release is made"));
-        CommandResult build = await TryAsync("env", path, Path.Combine(_source, "deploy/check-runtime.sh"), "--warn");
-        Assert.That(build.ExitCode, Is.Zero);
-        Assert.That(build.Error, Does.StartWith("runtime: warning: "));
+        Assert.That(await File.ReadAllLinesAsync(calls), Is.EqualTo(["tool"]));
     }
 
     // The stand-in for GitHub keeps a release in a folder, and fails once in the middle of an upload.

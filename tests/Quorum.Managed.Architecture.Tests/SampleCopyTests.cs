@@ -289,13 +289,13 @@ public sealed class SampleCopyTests
     }
 
     private static string ProgramOf(string sample) =>
-        Path.Combine(Copies, sample, "bin/Release/net10.0", sample + ".dll");
+        Path.Combine(Copies, sample, "bin/Release/net11.0", sample + ".dll");
 
     // "dotnet run" starts a program in its project's folder, where the host looks for appsettings.json.
     private static NodeProcess StartStrictWriter(QuorumSimulator simulator, params string[] arguments) =>
         NodeProcess.Start(
             [
-                "dotnet", Path.Combine(StrictWriter, "bin/Release/net10.0/Writer.dll"), $"--contentRoot={StrictWriter}",
+                "dotnet", Path.Combine(StrictWriter, "bin/Release/net11.0/Writer.dll"), $"--contentRoot={StrictWriter}",
                 .. arguments,
             ],
             [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],

@@ -12,13 +12,13 @@ public sealed class SettingsTests
     [TestCase("Endpoint=/run/quorum")]
     [TestCase("Endpoint=abstract:quorum")]
     [TestCase("SharedMemoryDirectory=/dev/shm")]
-    public void Setting_of_a_node_is_valid(string setting) => Assert.That(() => Validate(setting), Throws.Nothing);
+    public void Setting_of_a_node_is_valid(string setting) => Assert.That(() => ValidateAsync(setting), Throws.Nothing);
 
     [TestCase("Endpoint=nonsense")]
     [TestCase(@"Endpoint=unix:C:\run\quorum")]
     [TestCase("SharedMemoryDirectory=shm")]
     public void Wrong_setting_is_refused(string setting) =>
-        Assert.That(() => Validate(setting), Throws.Exception.With.Message.Contains("In the section 'Quorum'"));
+        Assert.That(() => ValidateAsync(setting), Throws.Exception.With.Message.Contains("In the section 'Quorum'"));
 
     [TestCase("/run/quorum", "/run/cmap")]
     [TestCase("/run/x.sock", "/run/cmap")]
@@ -28,12 +28,12 @@ public sealed class SettingsTests
     public void Another_service_has_a_path_of_Linux(string quorum, string cmap) =>
         Assert.That(QuorumEndpoint.Path(quorum).AddressesOf("cmap").Single().Value, Is.EqualTo(cmap));
 
-    private static void Validate(string setting)
+    private static async Task ValidateAsync(string setting)
     {
         WebApplicationBuilder builder = Hosts.CreateBuilder("--Quorum:" + setting);
         builder.Services.AddQuorumMonitor(builder.Configuration.GetSection("Quorum"));
         builder.Services.AddLeaderElection("billing", builder.Configuration.GetSection("Quorum"));
-        using WebApplication app = builder.Build();
-        app.Services.GetRequiredService<IStartupValidator>().Validate();
+        await using WebApplication app = builder.Build();
+        await app.Services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync();
     }
 }

@@ -97,7 +97,7 @@ public sealed partial class AlertTests : SimulatedFixture
                 string answer = await client.GetStringAsync(QueryUri(query));
                 found =
                 [
-                    .. JsonDocument.Parse(answer).RootElement.GetProperty("data").GetProperty("result")
+                    .. JsonElement.Parse(answer).GetProperty("data").GetProperty("result")
                         .EnumerateArray()
                         .Select(static each => $"{InstanceOf(each)} {each.GetProperty("value")[1].GetString()}"),
                 ];
@@ -159,7 +159,7 @@ public sealed partial class AlertTests : SimulatedFixture
     private static async Task<IEnumerable<JsonElement>> PanelsAsync()
     {
         string text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/grafana/quorum.json"));
-        return JsonDocument.Parse(text).RootElement.GetProperty("panels").EnumerateArray();
+        return JsonElement.Parse(text).GetProperty("panels").EnumerateArray();
     }
 
     private static async Task<string> ExpressionAsync(string title) =>

@@ -14,7 +14,7 @@ public sealed partial class DashboardTests : SimulatedFixture
         string text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/grafana/quorum.json"));
         string[] used =
         [
-            .. Expressions(JsonDocument.Parse(text).RootElement)
+            .. Expressions(JsonElement.Parse(text))
                 .SelectMany(static expression => Names().Matches(expression))
                 .Select(static match => match.Value)
                 .Distinct(StringComparer.Ordinal),

@@ -39,7 +39,7 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
         Repository.Root,
         "src/Quorum.Managed.Gateway/bin",
         AppContext.BaseDirectory.Contains("/Release/", StringComparison.Ordinal) ? "Release" : "Debug",
-        "net10.0/quorum-gateway");
+        "net11.0/quorum-gateway");
 
     public NodeProcess Process { get; }
 
@@ -164,7 +164,7 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
             }
             else if (line.StartsWith("data: ", StringComparison.Ordinal))
             {
-                yield return (name, JsonDocument.Parse(line["data: ".Length..]).RootElement);
+                yield return (name, JsonElement.Parse(line["data: ".Length..]));
             }
         }
     }

@@ -65,7 +65,7 @@ public sealed class LeaderTests
         Assert.That((await second.GetAsync("/metrics")).Body, Does.Contain(metric + "0\n"));
 
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => work);
+        await Assert.CatchAsync<OperationCanceledException>(() => work);
         await UntilEventAsync(first, leadsHere: false);
         Assert.That((await first.GetAsync(Path())).Code, Is.EqualTo(503));
         await UntilFileAsync(1, "1\n");
@@ -85,7 +85,7 @@ public sealed class LeaderTests
         await gateway.GetUntilAsync(Path(), static answer => answer.Code == 503, "no");
         Assert.That((await gateway.GetAsync(Path() + "&inquorate=200&unknown=200")).Code, Is.EqualTo(503));
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => work);
+        await Assert.CatchAsync<OperationCanceledException>(() => work);
     }
 
     // Its corosync still has the key, and Pacemaker may name another node on the other side.
@@ -118,7 +118,7 @@ public sealed class LeaderTests
         await UntilFileAsync(0, "0\n");
         string content = FileOf(1);
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => work);
+        await Assert.CatchAsync<OperationCanceledException>(() => work);
         Assert.That(content, Is.EqualTo("1\n"));
     }
 

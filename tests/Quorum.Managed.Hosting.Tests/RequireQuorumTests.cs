@@ -34,7 +34,7 @@ public sealed class RequireQuorumTests
         (HttpResponseMessage, string)[] refusals = [(unknown, "unknown"), (inquorate, "inquorate")];
         foreach ((HttpResponseMessage refused, string state) in refusals)
         {
-            JsonElement problem = JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement;
+            JsonElement problem = JsonElement.Parse(await refused.Content.ReadAsStringAsync());
             Assert.Multiple(() =>
             {
                 Assert.That(refused.StatusCode, Is.EqualTo(HttpStatusCode.ServiceUnavailable));
@@ -126,7 +126,7 @@ public sealed class RequireQuorumTests
         Task<HttpResponseMessage> answer = GetAsync(client, "/");
         await Wait.ForAsync(running.Task);
         monitor.SetInquorate();
-        Assert.ThrowsAsync<HttpRequestException>(() => Wait.ForAsync(answer));
+        await Assert.ThrowsAsync<HttpRequestException>(() => Wait.ForAsync(answer));
     }
 
     [Test]
@@ -257,10 +257,10 @@ public sealed class RequireQuorumTests
 
     [TestCase(0)]
     [TestCase(86401)]
-    public void Wrong_option_is_refused(int seconds)
+    public async Task Wrong_option_is_refused(int seconds)
     {
         using FakeQuorumMonitor monitor = new();
-        Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => StartAsync(monitor, app =>
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => StartAsync(monitor, app =>
             app.MapGet("/", static () => "").RequireQuorum(new() { RetryAfter = TimeSpan.FromSeconds(seconds) })));
     }
 

@@ -48,7 +48,7 @@ public sealed class SampleTests
     public async Task Harness_sample_does_not_measure_the_default_daemon_without_being_asked()
     {
         await using QuorumSimulator node = QuorumSimulator.Start();
-        string path = Path.Combine(Repository.Root, "samples", "Harness", "bin", Configuration, "net10.0", "Harness.dll");
+        string path = Path.Combine(Repository.Root, "samples", "Harness", "bin", Configuration, "net11.0", "Harness.dll");
         object calls = Activator.CreateInstanceFrom(path, "Harness.Calls")!.Unwrap()!;
         Action setUp = calls.GetType().GetMethod("Connect")!.CreateDelegate<Action>(calls);
         string? before = Environment.GetEnvironmentVariable(QuorumEndpoint.EnvironmentVariable);
@@ -80,7 +80,7 @@ public sealed class SampleTests
         Assert.That((await worker.WaitAsync(Patience)).ExitCode, Is.Zero);
     }
 
-    // systemd's Restart=on-failure goes by the exit code.
+    // systemd's Restart=on-failure goes by the exit code. The host throws the service's exception, so .NET aborts.
     [Test]
     public async Task Worker_sample_that_is_stopped_for_safety_ends_with_an_error()
     {
@@ -102,7 +102,7 @@ public sealed class SampleTests
                 "--Grace=00:00:00.2");
             await worker.ReadUntilAsync(line => line.Contains("Owner starts", StringComparison.Ordinal), Patience);
             simulator.Cluster.Partition([1], [2, 3]);
-            Assert.That((await worker.WaitAsync(Patience)).ExitCode, Is.EqualTo(1));
+            Assert.That((await worker.WaitAsync(Patience)).ExitCode, Is.EqualTo(134));
         }
         finally
         {
@@ -112,7 +112,7 @@ public sealed class SampleTests
 
     private static NodeProcess Start(string sample, params string[] arguments)
     {
-        string folder = Path.Combine(Repository.Root, "samples", sample, "bin", Configuration, "net10.0");
+        string folder = Path.Combine(Repository.Root, "samples", sample, "bin", Configuration, "net11.0");
         return NodeProcess.Start(
             ["dotnet", Path.Combine(folder, sample + ".dll"), .. arguments],
             [new("Logging__Console__FormatterName", "simple")],

@@ -169,9 +169,9 @@ public sealed class TypedSettingsTests
     [TestCase("ConnectTimeout", "1")]
     [TestCase("ConnectTimeout", "2")]
     [TestCase("SharedMemoryDirectory", "dev/shm")]
-    public void Wrong_value_of_an_election_fails_the_start_like_that_of_a_monitor(string setting, string value)
+    public async Task Wrong_value_of_an_election_fails_the_start_like_that_of_a_monitor(string setting, string value)
     {
-        OptionsValidationException? error = Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(
+        OptionsValidationException? error = await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(
             [("Billing:" + setting, value)], AddElection));
         Assert.That(error!.Message, Does.Contain("Billing"));
     }

@@ -155,7 +155,7 @@ public sealed class FakeQuorumMonitorTests
         Assert.That(await Wait.ForAsync(reader.MoveNextAsync().AsTask()));
         Assert.That(reader.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.Stopped));
         Assert.That(await Wait.ForAsync(reader.MoveNextAsync().AsTask()), Is.False);
-        Assert.ThrowsAsync<ObjectDisposedException>(() => monitor.WaitForQuorumAsync().WaitAsync(Bound));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => monitor.WaitForQuorumAsync().WaitAsync(Bound));
     }
 
     [Test]

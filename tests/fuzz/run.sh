@@ -27,7 +27,7 @@ if [[ ! -e $bin/instrumented || -n $(find . ../../src -name '*.cs' -newer "$bin/
     rm -rf "$bin"
     dotnet build Quorum.Managed.Fuzz.csproj -c Release -v quiet -nologo
     mkdir -p "$work"
-    cp -r bin/Release/net10.0 "$bin"
+    cp -r bin/Release/net11.0 "$bin"
     dotnet tool restore >/dev/null
     for library in Protocol Ipc Testing; do
         dotnet sharpfuzz "$bin/Quorum.Managed.$library.dll"

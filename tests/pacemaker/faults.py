@@ -31,7 +31,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 STATE = os.environ.setdefault("PACEMAKER_DIR", "/tmp/quorum-pacemaker")
 PEER = os.environ.get("PEER") or shlex.join(
-    ["dotnet", f"{HERE}/../Quorum.Managed.TestPeer/bin/Release/net10.0/Quorum.Managed.TestPeer.dll"])
+    ["dotnet", f"{HERE}/../Quorum.Managed.TestPeer/bin/Release/net11.0/Quorum.Managed.TestPeer.dll"])
 RAW = STATE + ".raw"
 ACTS = RAW + "/acts"
 NET = os.environ.get("PACEMAKER_NET", "10.79.0")

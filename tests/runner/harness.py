@@ -4,6 +4,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from xml.etree import ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FORMER = 'ad276911'  # 0.9.9, the previous release
@@ -11,7 +12,7 @@ FORMER = 'ad276911'  # 0.9.9, the previous release
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <RollForward>Major</RollForward>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
@@ -62,7 +63,8 @@ def build(project, *options):
 
 
 def output(checkout, project):
-    return checkout / f'src/Quorum.Managed.{project}/bin/Release/net10.0'
+    framework = ElementTree.parse(checkout / 'Directory.Build.props').findtext('*/TargetFramework')
+    return checkout / f'src/Quorum.Managed.{project}/bin/Release/{framework}'
 
 
 def check_out(release, projects):

@@ -119,7 +119,7 @@ run_suite() { # SUITE LANE..
 # Changes the environment, so it runs in a job.
 run_lane() { # LANE
     local mark=QUORUM_TEST_LANE=$$/${1/\//-} log=$results/$1.log tests=${words[$1]} setting command problem=''
-    local place=() folder=bin/Release/net10.0
+    local place=() folder=bin/Release/net11.0
     # Scripts write files for other users, and into images.
     umask 022
     for setting in ${with[$1]}; do
@@ -132,8 +132,8 @@ run_lane() { # LANE
         libquorum) export QUORUM_TEST_LIBQUORUM=$PWD/artifacts/libquorum/libquorum.so.5 ;;
         private) place=(tests/runner/private.sh) ;;
         disguised)
-            folder=bin/Disguised/net10.0
-            tests/rigs/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net10.0,"$folder"} \
+            folder=bin/Disguised/net11.0
+            tests/rigs/desktop/disguise.sh tests/Quorum.Managed.Desktop.Tests/{bin/Release/net11.0,"$folder"} \
                 >"$log" 2>&1 || { record "$1" "lacks its assemblies: see $log"; return; }
             ;;
         socket) export QUORUM_TEST_IPC=socket ;;

@@ -41,10 +41,6 @@ internal static class UsualEnvironment
         string dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
         Environment.SetEnvironmentVariable("DOTNET_ROOT", dotnet);
         Environment.SetEnvironmentVariable("PATH", $"{dotnet}:{Read("PATH")}:/usr/sbin:/sbin");
-        if (Read("QUORUM_TEST_RUNTIME") is { } wanted && wanted != $"{Environment.Version.Major}")
-        {
-            throw new InvalidOperationException($"This is .NET {Environment.Version}, and not {wanted}.");
-        }
 
         if (Array.Find([Path.GetTempPath(), "/tmp/", "/var/tmp/"], CanHoldTemporaryFiles) is { } temporary)
         {

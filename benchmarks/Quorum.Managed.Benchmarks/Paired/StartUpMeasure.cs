@@ -14,7 +14,7 @@ internal static class StartUpMeasure
     public static async Task RunAsync(PairedContext context)
     {
         string command = Environment.GetEnvironmentVariable("QUORUM_COMMAND")
-            ?? Path.Combine(Repository.Root, "src/Quorum.Managed.Cli/bin/Release/net10.0/quorum");
+            ?? Path.Combine(Repository.Root, "src/Quorum.Managed.Cli/bin/Release/net11.0/quorum");
         CorosyncNode node = await BenchCluster.GetAsync();
         Measure(context, node, command, "status", "quorum status", Goal.None);
         string file = Path.Combine(Repository.Root, "artifacts/static/quorum");

@@ -254,7 +254,7 @@ internal delegate Task<ClusterTable> WidenTable(ClusterTable table, Cancellation
 // First the whole table, and then each change of a row as one line: as JSON, or as text in the words of map --follow.
 internal sealed class FollowedLines(CommandHost host, bool json)
 {
-    private readonly Dictionary<string, ClusterRow> _last = [];
+    private readonly Dictionary<string, ClusterRow> _last = [with(StringComparer.Ordinal)];
     private bool _started;
     private string? _doubt;
 

@@ -33,7 +33,7 @@ internal readonly struct JsonTree(object? value)
         switch (reader.TokenType)
         {
             case JsonTokenType.StartObject:
-                Dictionary<string, JsonTree> fields = [];
+                Dictionary<string, JsonTree> fields = [with(StringComparer.Ordinal)];
                 while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
                 {
                     string name = reader.GetString()!;

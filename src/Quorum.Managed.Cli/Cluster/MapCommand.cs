@@ -205,7 +205,7 @@ internal sealed class MapCommand(
 
     private async Task WriteAsync(CmapChange change, CancellationToken cancellationToken)
     {
-        await host.Out.WriteLineAsync(MapLine.Of(change, json));
+        await host.Out.WriteLineAsync(MapLine.Of(change, json), CancellationToken.None);
         await host.Out.FlushAsync(cancellationToken);
     }
 }

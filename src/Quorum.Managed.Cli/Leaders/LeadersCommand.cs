@@ -72,7 +72,7 @@ internal static class LeadersCommand
             exitCode);
 
         // The reasons name nodes. On standard output, a script that looks for the leader's node would find them.
-        foreach ((string election, NoLeader why) in json ? [] : answer.Unled)
+        foreach ((string election, NoLeader why) in json ? [with(StringComparer.Ordinal)] : answer.Unled)
         {
             foreach (string line in why.Lines)
             {
@@ -184,7 +184,10 @@ internal static class LeadersCommand
         PacemakerAnswer answer = await question.EndAsync(view);
         return answer.View is { } pacemaker
             ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
-            : new([], [], answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null);
+            : new(
+                [with(StringComparer.Ordinal)],
+                [],
+                answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null);
     }
 
     private static string Known(IEnumerable<string> names) =>

@@ -30,7 +30,7 @@ internal static class PacemakerLeaders
             : (await CrmMon.QueryAsync(["--xpath", Query], Read, timeout, cancellationToken))?.Note;
         if (whyNot is not null)
         {
-            return new([], [], whyNot);
+            return new([with(StringComparer.Ordinal)], [], whyNot);
         }
 
         Dictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);

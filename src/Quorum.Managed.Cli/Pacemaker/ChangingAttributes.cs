@@ -31,7 +31,8 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
             acting.Where(change => calls[change.Service.Agent] is not []).SelectMany(static one => one.After.Nodes));
         ILookup<string?, string> setters =
             cib.Descendants("primitive").ToLookup(one => AttributeSetBy(cib, one), static one => one.Text("id"), same);
-        HashSet<string> keepers = [.. setters.Where(static one => one.Key is not null).SelectMany(static ids => ids)];
+        HashSet<string> keepers = setters.Where(static one => one.Key is not null).SelectMany(static ids => ids)
+            .ToHashSet(StringComparer.Ordinal);
         bool maySetAny = acting.Any(one => calls[one.Service.Agent] is not [] && !keepers.Contains(one.Service.Name));
         List<string> unset = [];
         Dictionary<string, string[]> nodesByName = Cib.Constraints(cib)
@@ -145,7 +146,7 @@ internal sealed class ChangingAttributes(XElement cib, Dictionary<string, string
 
     private static IEnumerable<string> NodesWithActions(ServiceChange change)
     {
-        HashSet<string> nodes = [.. change.Before.Nodes];
+        HashSet<string> nodes = [with(StringComparer.Ordinal), .. change.Before.Nodes];
         nodes.SymmetricExceptWith(change.After.Nodes);
         return nodes.Concat(change.Restarted);
     }

@@ -47,7 +47,8 @@ internal sealed class PlainConstraints(XElement cib)
         replaced.ForEach(static one => one.Constraint.ReplaceWith(one.Copies));
 
         // Something else may refer to a rule that is gone now.
-        HashSet<string> referenced = [.. cib.Descendants("rule").Attributes("id-ref").Select(static one => one.Value)];
+        HashSet<string> referenced = cib.Descendants("rule").Attributes("id-ref").Select(static one => one.Value)
+            .ToHashSet(StringComparer.Ordinal);
         return replaced.Select(static one => one.Constraint)
             .FirstOrDefault(gone => gone.Descendants("rule").Any(rule => referenced.Contains(rule.Text("id"))))
             ?.Text("id");

@@ -20,12 +20,12 @@ internal sealed record Placement(string[] Nodes, string[] Promoted)
     // The placement after these steps, once the leaving nodes are gone.
     public Placement After(IReadOnlyList<ServiceStep> steps, IEnumerable<string> leaving)
     {
-        HashSet<string?> nodes = [.. Nodes];
+        HashSet<string?> nodes = [with(StringComparer.Ordinal), .. Nodes];
         nodes.ExceptWith(steps.Select(static step => step.From));
         nodes.UnionWith(steps.Select(static step => step.To));
         nodes.ExceptWith(leaving);
 
-        HashSet<string?> promoted = [.. Promoted];
+        HashSet<string?> promoted = [with(StringComparer.Ordinal), .. Promoted];
         promoted.ExceptWith(steps.Where(static step => step.Demotes).Select(static step => step.From));
         promoted.UnionWith(steps.Where(static step => step.Promotes).Select(static step => step.To));
         promoted.IntersectWith(nodes);

@@ -8,7 +8,7 @@ namespace Quorum.Managed.Cli;
 internal sealed class ServicePlan(IReadOnlyList<string> nodes)
 {
     private readonly Dictionary<string, List<ServiceStep>> _steps = new(StringComparer.Ordinal);
-    private readonly HashSet<string?> _stopping = [];
+    private readonly HashSet<string?> _stopping = [with(StringComparer.Ordinal)];
     private bool _hasActions;
     private bool _hasUnknownAction;
     private bool _isOk;

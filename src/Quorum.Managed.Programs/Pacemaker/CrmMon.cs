@@ -44,7 +44,7 @@ internal static class CrmMon
         }
 
         // crm_mon says the same about a node that was fenced, and about one that came back and was stopped cleanly.
-        HashSet<string?> back = [];
+        HashSet<string?> back = [with(StringComparer.Ordinal)];
         if (view.Nodes.Any(static node => node is { IsOnline: false, IsUnclean: false, WasFenced: true })
             && await VisitMatchesAsync(NodesWithRecords, xml => back.Add(xml.GetAttribute("uname")))
                 .ConfigureAwait(false) is null)

@@ -44,7 +44,8 @@ internal sealed class StopReasons
         _constraintByRule = Cib.Constraints(cib).Elements("rule")
             .ToLookup(static rule => rule.Text("id"), static rule => rule.Parent!.Text("id"), StringComparer.Ordinal);
         _ticketStates = cib.Descendants("ticket_state").ToLookup(static one => one.Text("id"), StringComparer.Ordinal);
-        _availableNodes = [.. view.AllNodes.Where(static node => node.TakesServices).Select(static node => node.Name)];
+        _availableNodes = view.AllNodes.Where(static node => node.TakesServices).Select(static node => node.Name)
+            .ToHashSet(StringComparer.Ordinal);
         _dependents = Cib.Constraints(cib).SelectMany(ServiceDependencies.Of).Concat(OfGroups(view))
             .SelectMany(static one => one.Needed, static (one, needed) => (needed, one.Dependents))
             .ToLookup(static one => one.needed, static one => one.Dependents);
@@ -182,7 +183,7 @@ internal sealed class StopReasons
     // Null unless the service is banned from every node that could run it.
     private StopReason? BanOf(PacemakerService service, ILookup<string, ServiceBan> bans)
     {
-        HashSet<string> nodes = service.IsStopped ? _availableNodes : [.. service.Nodes];
+        HashSet<string> nodes = service.IsStopped ? _availableNodes : [with(StringComparer.Ordinal), .. service.Nodes];
         ServiceBan[] own =
         [
             .. service.Ids.SelectMany(id => bans[id])

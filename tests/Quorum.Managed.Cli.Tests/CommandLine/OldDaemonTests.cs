@@ -20,7 +20,7 @@ public sealed class OldDaemonTests(bool is2x) : IDisposable
     public async Task Status_shows_what_model_v0_tells()
     {
         CommandResult status = await RunAsync("status", "--json");
-        JsonElement json = JsonDocument.Parse(status.Output).RootElement;
+        JsonElement json = JsonElement.Parse(status.Output);
         Assert.Multiple(() =>
         {
             Assert.That(status.ExitCode, Is.Zero, status.Error);

@@ -36,7 +36,7 @@ public sealed class LeadersCommandTests
             TimeSpan.FromSeconds(5),
             limit => RunAsync(simulator, "leaders", _name, "--json", "--timeout", $"{limit.TotalSeconds}s"),
             static run => run.ExitCode == ExitCodes.Done);
-        JsonElement leader = JsonDocument.Parse(shown.Out).RootElement;
+        JsonElement leader = JsonElement.Parse(shown.Out);
         Assert.Multiple(() =>
         {
             Assert.That(leader.GetProperty("election").GetString(), Is.EqualTo(_name));
@@ -45,7 +45,7 @@ public sealed class LeadersCommandTests
             Assert.That(leader.GetProperty("source").GetString(), Is.EqualTo("election"));
         });
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => leading);
+        await Assert.CatchAsync<OperationCanceledException>(() => leading);
     }
 
     // Pacemaker's leader is known on its own node alone, until a program takes part there.

@@ -94,7 +94,7 @@ public sealed class NoLeaderTests
         CommandResult result = await cluster.RunAsync("leaders --json");
 
         Assert.That((result.ExitCode, result.Error), Is.EqualTo((1, "")));
-        JsonElement line = JsonDocument.Parse(result.Output).RootElement;
+        JsonElement line = JsonElement.Parse(result.Output);
         Assert.That(line.GetProperty("cause").GetString(), Is.EqualTo("silentCandidate"));
         Assert.That(line.GetProperty("processes").GetRawText(), Is.EqualTo(
             $$"""[{"node":1,"name":"node1","pid":{{Environment.ProcessId}},"container":null,"""

@@ -25,7 +25,7 @@ public sealed class PacemakerCommandTests
         await using RecordedCluster cluster = new(script: Stopped);
         cluster.Corosync.SetKey($"uidgid.gid.{RecordedCluster.Haclient ?? "105"}", CmapValue.Of(1u));
         CommandResult result = await cluster.RunAsync("check --without 3 --json");
-        JsonElement json = JsonDocument.Parse(result.Output).RootElement;
+        JsonElement json = JsonElement.Parse(result.Output);
         Assert.That(result.ExitCode, Is.EqualTo(2));
         Assert.That(json.GetProperty("without").GetProperty("servicesStay").ValueKind, Is.EqualTo(JsonValueKind.Null));
         Assert.That(json.GetProperty("pacemakerError").GetString(), Is.EqualTo("Pacemaker does not run on this node"));

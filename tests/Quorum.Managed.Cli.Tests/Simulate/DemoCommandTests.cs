@@ -19,7 +19,7 @@ public sealed class DemoCommandTests
         CommandRun run = await CommandRun.InvokeAsync("demo", "--json", "--speed", "100");
 
         IEnumerable<string> quorum = run.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static line => JsonDocument.Parse(line).RootElement)
+            .Select(static line => JsonElement.Parse(line))
             .Where(static line => line.GetProperty("event").GetString() == "quorum")
             .Select(static line =>
                 $"{line.GetProperty("quorate")} {line.GetProperty("ringId")} {line.GetProperty("members")}");

@@ -19,7 +19,7 @@ public sealed class ClusterOfOneTests
         Assert.That((text.ExitCode, json.ExitCode), Is.EqualTo((0, 0)));
         Assert.That(text.Out, Does.Match($@"\n[^\n]*{Words}[^\n]*lists more nodes, restart corosync here\.\n\z"));
         Assert.That(json.Out, Does.Not.Contain(Words));
-        Assert.That(JsonDocument.Parse(json.Out).RootElement.GetProperty("problems").GetArrayLength(), Is.Zero);
+        Assert.That(JsonElement.Parse(json.Out).GetProperty("problems").GetArrayLength(), Is.Zero);
     }
 
     [TestCase(1, 1, "no")]

@@ -228,7 +228,7 @@ public sealed class ExplanationTests
         SimulatedCluster cluster = new(5) { Quorum = new() { LastManStanding = true } };
         await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
         CommandRun run = await AskAsync(simulator, "check", "--json", "--without", "3,4,5");
-        JsonElement without = JsonDocument.Parse(run.Out).RootElement.GetProperty("without");
+        JsonElement without = JsonElement.Parse(run.Out).GetProperty("without");
         Assert.That(run.ExitCode, Is.EqualTo(2));
         Assert.That(without.GetProperty("staysQuorate").ValueKind, Is.EqualTo(JsonValueKind.Null));
         Assert.That(without.GetProperty("explanation").GetString(), Does.Contain("last_man_standing"));
@@ -252,7 +252,7 @@ public sealed class ExplanationTests
     }
 
     private static async Task<JsonElement> StatusAsync(QuorumSimulator simulator) =>
-        JsonDocument.Parse((await AskAsync(simulator, "status", "--json")).Out).RootElement;
+        JsonElement.Parse((await AskAsync(simulator, "status", "--json")).Out);
 
     private static Task<CommandRun> AskAsync(QuorumSimulator simulator, params string[] command) =>
         CommandRun.InvokeAsync([.. command, "--endpoint", simulator.Endpoint]);

@@ -20,7 +20,7 @@ public sealed class StatusDetailsTests
         using RawDaemon daemon = new();
         using RawDaemon silent = new(daemon.Name + "-cmap");
         CommandRun run = await RunAsync(daemon, command, timeout: "10s");
-        JsonElement json = JsonDocument.Parse(run.Out).RootElement;
+        JsonElement json = JsonElement.Parse(run.Out);
         Assert.Multiple(() =>
         {
             Assert.That(silent.HasClient);
@@ -55,7 +55,7 @@ public sealed class StatusDetailsTests
         using RawDaemon daemon = new();
         using RawDaemon silent = new(daemon.Name + "-votequorum");
         CommandRun run = await RunAsync(daemon, timeout: "30s");
-        JsonElement json = JsonDocument.Parse(run.Out).RootElement;
+        JsonElement json = JsonElement.Parse(run.Out);
         Assert.Multiple(() =>
         {
             Assert.That(silent.HasClient);
@@ -82,7 +82,7 @@ public sealed class StatusDetailsTests
         });
         CommandRun run = await RunAsync(daemon);
         using RawPeer served = await Wait.ForAsync(serving);
-        JsonElement json = JsonDocument.Parse(run.Out).RootElement;
+        JsonElement json = JsonElement.Parse(run.Out);
         Assert.That(run.ExitCode, Is.Zero, run.Error);
         Assert.That(run.Error, Is.Empty);
         Assert.That(json.TryGetProperty("votes", out _), Is.False);
@@ -97,7 +97,7 @@ public sealed class StatusDetailsTests
         using IDisposable slow = simulator.Inject(SimulatorFault.SlowHandshake(TimeSpan.FromMilliseconds(800)));
         CommandRun run = await CommandRun.InvokeAsync(
             "status", "--json", "--timeout", "10m", "--endpoint", simulator.Endpoint);
-        JsonElement json = JsonDocument.Parse(run.Out).RootElement;
+        JsonElement json = JsonElement.Parse(run.Out);
         Assert.That(json.TryGetProperty("votes", out _), run.Out);
         Assert.That(json.TryGetProperty("detailsError", out _), Is.False, run.Out);
         Assert.That(json.GetProperty("problems").GetArrayLength(), Is.Zero);

@@ -20,7 +20,7 @@ public sealed class StatusOrderTests
             _ = peer.ReadRequest();
             peer.Respond(RawPeer.QuorateResponse(true));
         });
-        JsonElement json = JsonDocument.Parse(run.Out).RootElement;
+        JsonElement json = JsonElement.Parse(run.Out);
         Assert.Multiple(() =>
         {
             Assert.That(run.ExitCode, Is.Zero, run.Error);

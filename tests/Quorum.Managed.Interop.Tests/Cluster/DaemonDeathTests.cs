@@ -36,7 +36,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
         List<QuorumConnectionClosedException> failures = [];
         foreach (Task call in pending)
         {
-            failures.Add(Assert.ThrowsAsync<QuorumConnectionClosedException>(() => call.WaitAsync(Patience))!);
+            failures.Add((await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => call.WaitAsync(Patience)))!);
         }
 
         failures.Add((QuorumConnectionClosedException)await watcher.End.WaitAsync(Patience));
@@ -50,7 +50,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
         ];
         foreach (Task call in following)
         {
-            failures.Add(Assert.ThrowsAsync<QuorumConnectionClosedException>(() => call.WaitAsync(Patience))!);
+            failures.Add((await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => call.WaitAsync(Patience)))!);
         }
 
         Assert.Multiple(() =>
@@ -100,7 +100,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
         for (int i = 0; i < 2; i++)
         {
             long begun = Stopwatch.GetTimestamp();
-            QuorumException e = Assert.ThrowsAsync<QuorumException>(() => Ask().WaitAsync(Patience))!;
+            QuorumException e = (await Assert.ThrowsAsync<QuorumException>(() => Ask().WaitAsync(Patience)))!;
             TimeSpan took = Stopwatch.GetElapsedTime(begun);
             Assert.Multiple(() =>
             {
@@ -140,7 +140,7 @@ public sealed class DaemonDeathTests : CorosyncFixture
         Task<QuorumConnection> connecting = node.Network.RunAsync(async () =>
             async ? await QuorumConnection.ConnectAsync(options) : QuorumConnection.Connect(options));
         QuorumConnectException e =
-            Assert.ThrowsAsync<QuorumConnectException>(() => connecting.WaitAsync(Patience))!;
+            (await Assert.ThrowsAsync<QuorumConnectException>(() => connecting.WaitAsync(Patience)))!;
         Assert.Multiple(() =>
         {
             Assert.That(e.Error, Is.EqualTo(CorosyncError.TryAgain));

@@ -78,7 +78,7 @@ public sealed class SharedListingTests(ClusterIpc ipc) : CorosyncFixture
         Assert.That(sent.IsCanceled && unsent.IsCanceled);
         Assert.That(await kept, Is.EqualTo(expected));
         Assert.That(await other, Is.EqualTo(List(cmap, Prefixes[2])));
-        Assert.DoesNotThrowAsync(async () => await cmap.SwitchToAsync(CmapMap.Statistics, CallMode.Blocking));
+        await Assert.DoesNotThrowAsync(async () => await cmap.SwitchToAsync(CmapMap.Statistics, CallMode.Blocking));
     }
 
     private static string[] List(CmapConnection cmap, string prefix) =>

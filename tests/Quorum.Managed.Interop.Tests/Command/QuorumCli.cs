@@ -54,7 +54,7 @@ internal static class QuorumCli
 
     public static Task<CommandResult> StatusAsync(CorosyncNode node) => RunAsync(node, "status", "--json");
 
-    public static JsonElement Parse(string line) => JsonDocument.Parse(line).RootElement;
+    public static JsonElement Parse(string line) => JsonElement.Parse(line);
 
     /// <summary>
     /// A line of <c>watch --json</c> in the form of <see cref="NativeEvent.Story"/>. A connection event is its state.

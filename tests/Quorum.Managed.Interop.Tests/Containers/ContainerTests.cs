@@ -136,7 +136,7 @@ public sealed class ContainerTests : CorosyncFixture
             Lines.Last(line => line.StartsWith("exit ", StringComparison.Ordinal))["exit ".Length..],
             CultureInfo.InvariantCulture);
 
-        public JsonElement Json => JsonDocument.Parse(Lines.Single(line => line.StartsWith('{'))).RootElement;
+        public JsonElement Json => JsonElement.Parse(Lines.Single(line => line.StartsWith('{')));
 
         public bool IsQuorate => ExitCode == 0 && Json.GetProperty("state").GetString() == "quorate";
 

@@ -71,11 +71,11 @@ public sealed class FirstAndLastMessageTests(ClusterIpc ipc) : CorosyncFixture
         await closing.WaitAsync(Wait.Bound);
         Assert.That(await MessagesUntilOneLeavesAsync(other), Is.EqualTo(8));
 
-        Task CancelLeave()
+        async Task CancelLeave()
         {
-            Assert.CatchAsync<OperationCanceledException>(async () => await connection.LeaveAsync(new(canceled: true)));
+            await Assert.CatchAsync<OperationCanceledException>(
+                async () => await connection.LeaveAsync(new(canceled: true)));
             Assert.Throws<ObjectDisposedException>(() => connection.Send([]));
-            return Task.CompletedTask;
         }
     }
 
@@ -107,7 +107,7 @@ public sealed class FirstAndLastMessageTests(ClusterIpc ipc) : CorosyncFixture
         await _cluster.PauseAsync(1);
         Task unanswered = sender.Connection.GetMembersAsync(Group).AsTask();
         Assert.That(sender.Connection.DisposeAsync().AsTask().IsCompletedSuccessfully);
-        Assert.CatchAsync<ObjectDisposedException>(() => unanswered);
+        await Assert.CatchAsync<ObjectDisposedException>(() => unanswered);
     }
 
     [Test]

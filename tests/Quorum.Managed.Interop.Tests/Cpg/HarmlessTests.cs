@@ -53,14 +53,14 @@ public sealed class HarmlessTests(ClusterIpc ipc) : CorosyncFixture
     }
 
     [Test]
-    public void Message_that_is_too_long_is_refused_with_the_limit()
+    public async Task Message_that_is_too_long_is_refused_with_the_limit()
     {
         using ManagedMember member = new(Node.Network, "sizes");
         foreach (int size in new[] { CpgConnection.MaxMessageLength + 1, 2_000_000 })
         {
             ArgumentException e = Assert.Throws<ArgumentException>(() => member.Send(new byte[size]))!;
             Assert.That(e.Message, Does.Contain("1047552"));
-            Assert.ThrowsAsync<ArgumentException>(async () => await member.Connection.SendAsync(new byte[size]));
+            await Assert.ThrowsAsync<ArgumentException>(async () => await member.Connection.SendAsync(new byte[size]));
             Assert.Throws<ArgumentException>(() => member.Connection.SendAll([new byte[size]]));
         }
 
@@ -275,7 +275,7 @@ public sealed class HarmlessTests(ClusterIpc ipc) : CorosyncFixture
             }
 
             await cancel.CancelAsync();
-            Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting));
+            await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting));
         }
         finally
         {

@@ -12,7 +12,7 @@ internal sealed class RecipeBuilds : IDisposable
 {
     // The template's package, and the only other one that Quorum.Managed.Hosting brings. ASP.NET Core has both.
     private static readonly (string Name, string Version)[] WorkerPackages =
-        [("Microsoft.Extensions.Hosting", "10.0.15"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "10.0.0")];
+        [("Microsoft.Extensions.Hosting", "11.0.0"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "11.0.0")];
 
     private static readonly string Sources = Path.Combine(Repository.Root, "tests/recipes");
 
@@ -50,7 +50,7 @@ internal sealed class RecipeBuilds : IDisposable
         return $"""
             <Project Sdk="Microsoft.NET.Sdk.{(isWeb ? "Web" : "Worker")}">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <RollForward>Major</RollForward>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>

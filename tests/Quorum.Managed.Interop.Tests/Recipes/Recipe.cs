@@ -107,7 +107,7 @@ internal sealed record Recipe(string Name, Need Need, string[] Command)
     public static string[] Sample(string name)
     {
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        return ["dotnet", Path.Combine(Repository.Root, $"samples/{name}/bin/{configuration}/net10.0/{name}.dll")];
+        return ["dotnet", Path.Combine(Repository.Root, $"samples/{name}/bin/{configuration}/net11.0/{name}.dll")];
     }
 
     /// <summary>The command of quorum-wait.service.</summary>

@@ -65,7 +65,7 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         await Node.RunAsync("corosync-cmapctl", "-s", "test.key", "u32", "1");
         using CmapConnection keys = ConnectKeys();
         using CancellationTokenSource stop = new();
-        Assert.CatchAsync<OperationCanceledException>(
+        await Assert.CatchAsync<OperationCanceledException>(
             async () => await keys.ListOnlyAsync("test.", PauseAndCancel, stop.Token).ToListAsync());
         await _cluster.ContinueAsync(1);
 
@@ -256,7 +256,8 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         using CancellationTokenSource limit = new(Patience);
         cfg.Dispatch(DispatchFlags.One, limit.Token);
 
-        Assert.CatchAsync<OperationCanceledException>(async () => await cfg.ReplyToShutdownAsync(true, Cancelled));
+        await Assert.CatchAsync<OperationCanceledException>(
+            async () => await cfg.ReplyToShutdownAsync(true, Cancelled));
         cfg.ReplyToShutdown(false);
         Assert.That((await asking.WaitAsync(Patience)).Error, Does.Contain("error = 10"));
     }
@@ -272,7 +273,7 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         await _cluster.PauseAsync(1);
         Task waiting = call(stop.Token);
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => waiting.WaitAsync(Wait.Bound));
+        await Assert.CatchAsync<OperationCanceledException>(() => waiting.WaitAsync(Wait.Bound));
         await _cluster.ContinueAsync(1);
     }
 

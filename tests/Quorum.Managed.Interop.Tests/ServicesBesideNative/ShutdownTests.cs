@@ -72,7 +72,7 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
         await AssertRefusedAsync(asking);
 
         QuorumRefusedException error =
-            Assert.CatchAsync<QuorumRefusedException>(async () => await cfg.ReplyToShutdownAsync(allow: true))!;
+            (await Assert.CatchAsync<QuorumRefusedException>(async () => await cfg.ReplyToShutdownAsync(allow: true)))!;
         Assert.That(error.Error, Is.EqualTo(CorosyncError.Access));
         Assert.That(cfg.GetLocalNodeId(), Is.EqualTo(new NodeId(1)));
     }
@@ -116,7 +116,7 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
             await _cluster.PauseAsync(1);
             Task stopping = cfg.TrackStopAsync(wasSent ? stop.Token : new(canceled: true)).AsTask();
             await stop.CancelAsync();
-            Assert.CatchAsync<OperationCanceledException>(() => stopping);
+            await Assert.CatchAsync<OperationCanceledException>(() => stopping);
             Task reply = cfg.ReplyToShutdownAsync(allow: true).AsTask();
             await _cluster.ContinueAsync(1);
             await reply;
@@ -134,7 +134,7 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
             Task reply = cfg.ReplyToShutdownAsync(allow: true, stop.Token).AsTask();
             Task stopping = cfg.TrackStopAsync().AsTask();
             await stop.CancelAsync();
-            Assert.CatchAsync<OperationCanceledException>(() => reply);
+            await Assert.CatchAsync<OperationCanceledException>(() => reply);
             await _cluster.ContinueAsync(1);
             await Task.WhenAll(ahead, stopping);
         });
@@ -151,7 +151,7 @@ public sealed class ShutdownTests(ClusterIpc ipc) : CorosyncFixture
             Task reply = cfg.ReplyToShutdownAsync(allow: true).AsTask();
             await _cluster.ContinueAsync(1);
             await restart;
-            QuorumRefusedException error = Assert.CatchAsync<QuorumRefusedException>(() => reply)!;
+            QuorumRefusedException error = (await Assert.CatchAsync<QuorumRefusedException>(() => reply))!;
             Assert.That(error.Error, Is.EqualTo(CorosyncError.Access));
 
             await QuestionAsync(cfg);

@@ -127,7 +127,7 @@ public sealed class TransportContractTests(ClusterIpc ipc, bool path, WaitStrate
         foreach (Task waiting in (Task[])[request, requestAsync, reading])
         {
             QuorumConnectionClosedException e =
-                Assert.ThrowsAsync<QuorumConnectionClosedException>(() => waiting.WaitAsync(Patience))!;
+                (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => waiting.WaitAsync(Patience)))!;
             Assert.That(e.Error, Is.EqualTo(CorosyncError.Library));
             Assert.That(e.Errno, Is.EqualTo(Errno.ENOTCONN));
         }

@@ -41,7 +41,7 @@ public sealed class CredentialsTests : RawDaemonFixture
     }
 
     [Test]
-    public void Refused_setgid_program_is_told_to_allow_the_group_that_the_daemon_sees()
+    public async Task Refused_setgid_program_is_told_to_allow_the_group_that_the_daemon_sees()
     {
         Requirement.Check(Rights.WhyNoOtherUser, Assert.Ignore, Assert.Fail);
         Task<IpcConnection> connecting = Task.Run(
@@ -51,7 +51,7 @@ public sealed class CredentialsTests : RawDaemonFixture
 
         peer.Send(RawPeer.Refusal(-Errno.EACCES));
 
-        IpcException error = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting))!;
+        IpcException error = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting)))!;
         Assert.That(error.Message, Does.Contain($"gid: {seen} and uidgid.gid.{seen};"));
     }
 

@@ -100,7 +100,7 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
-    public void Connect_to_a_daemon_that_ends_after_its_answer_reports_the_end([Values] bool async)
+    public async Task Connect_to_a_daemon_that_ends_after_its_answer_reports_the_end([Values] bool async)
     {
         void End(RawPeer peer)
         {
@@ -122,7 +122,7 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
         }
 
         IpcException e = async
-            ? Assert.ThrowsAsync<IpcException>(() => ConnectAsync(true, End))!
+            ? (await Assert.ThrowsAsync<IpcException>(() => ConnectAsync(true, End)))!
             : Assert.Throws<IpcException>(() => Connect(answer: End))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ECONNREFUSED).Or.EqualTo(Errno.ECONNRESET), e.Message);
         Assert.That(e.Message, Does.Not.Contain("/dev/shm"));
@@ -130,7 +130,7 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
 
     // What is left unread makes the end a reset.
     [Test]
-    public void Connect_to_a_daemon_that_ends_before_it_reads_the_request_reports_the_end([Values] bool async)
+    public async Task Connect_to_a_daemon_that_ends_before_it_reads_the_request_reports_the_end([Values] bool async)
     {
         Task<IpcConnection> connecting = async
             ? IpcConnection.ConnectAsync(Options).AsTask()
@@ -140,16 +140,16 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
             Assert.That(peer.Socket.Poll(Wait.Bound, SelectMode.SelectRead));
         }
 
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting)))!;
         Assert.That((e.Stage, e.Errno), Is.EqualTo((IpcStage.Authenticate, Errno.ECONNRESET)), e.Message);
     }
 
     [Test]
-    public void Connect_to_a_daemon_that_never_answers_times_out([Values] bool async)
+    public async Task Connect_to_a_daemon_that_never_answers_times_out([Values] bool async)
     {
         IpcConnectionOptions options = Options with { ConnectTimeout = TimeSpan.FromMilliseconds(100) };
         IpcException e = async
-            ? Assert.ThrowsAsync<IpcException>(async () => await IpcConnection.ConnectAsync(options))!
+            ? (await Assert.ThrowsAsync<IpcException>(async () => await IpcConnection.ConnectAsync(options)))!
             : Assert.Throws<IpcException>(() => IpcConnection.Connect(options))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         Assert.That(e.Stage, Is.EqualTo(IpcStage.Authenticate));
@@ -168,10 +168,10 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
-    public void ConnectAsync_with_a_cancelled_token_does_not_look_for_the_daemon()
+    public async Task ConnectAsync_with_a_cancelled_token_does_not_look_for_the_daemon()
     {
         IpcConnectionOptions nowhere = Options with { Addresses = [IpcAddress.Abstract(Daemon.Name + "-absent")] };
-        Assert.CatchAsync<OperationCanceledException>(
+        await Assert.CatchAsync<OperationCanceledException>(
             () => IpcConnection.ConnectAsync(nowhere, new CancellationToken(canceled: true)).AsTask());
     }
 

@@ -141,7 +141,7 @@ public class SocketHandshakeTests() : RawDaemonFixture(IpcConnectionType.Socket)
             Task<int> asking =
                 connection.RequestAsync(new byte[connection.MaxMessageSize], new byte[64], Long, cancel.Token).AsTask();
             await cancel.CancelAsync();
-            Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
+            await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
         }
     }
 

@@ -40,7 +40,7 @@ public sealed class SocketWatcherTests
         Task cancelled = socket.WaitReadableAsync(null, cancel.Token);
         Task after = socket.WaitReadableAsync(null, CancellationToken.None);
         await cancel.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(cancelled));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(cancelled));
         Assert.That(before.IsCompleted || after.IsCompleted, Is.False);
         Assert.That(SocketCalls.Send(socket, [1]), Is.EqualTo(1));
         await Wait.ForAsync(Task.WhenAll(before, after));

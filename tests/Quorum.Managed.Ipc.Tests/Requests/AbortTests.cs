@@ -7,7 +7,7 @@ namespace Quorum.Managed.Ipc.Tests;
 public class AbortTests : RawDaemonFixture
 {
     [Test]
-    public void Abort_gives_its_reason_to_a_caller_that_waits(
+    public async Task Abort_gives_its_reason_to_a_caller_that_waits(
         [Values] bool async,
         [Values(WaitStrategy.Adaptive, WaitStrategy.Blocking, WaitStrategy.Polling)] WaitStrategy strategy)
     {
@@ -23,7 +23,7 @@ public class AbortTests : RawDaemonFixture
             _ = peer.ReadRequest();
             InvalidDataException cause = new("no event looks like this");
             IpcClosedException reason = connection.Abort(IpcStage.Event, cause);
-            IpcClosedException e = Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking))!;
+            IpcClosedException e = (await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking)))!;
             Assert.That(e.InnerException, Is.SameAs(reason));
         }
     }
@@ -60,7 +60,7 @@ public class AbortTests : RawDaemonFixture
 
     [Test]
     [Category(Lane.Slow)]
-    public void Abort_ends_a_caller_that_reads_events([Values] bool async)
+    public async Task Abort_ends_a_caller_that_reads_events([Values] bool async)
     {
         for (int round = 0; round < 200; round++)
         {
@@ -85,7 +85,7 @@ public class AbortTests : RawDaemonFixture
                     }
                 });
                 connection.Abort(IpcStage.Request, new InvalidDataException("no response looks like this"));
-                Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(reading));
+                await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(reading));
             }
         }
     }

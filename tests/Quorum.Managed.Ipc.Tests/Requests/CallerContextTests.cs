@@ -45,7 +45,7 @@ public class CallerContextTests(IpcConnectionType transport) : RawDaemonFixture(
             Task waiting = connection.WaitForEventAsync(cancel.Token).AsTask();
             await cancel.CancelAsync();
             OperationCanceledException e =
-                Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting))!;
+                (await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting)))!;
             Assert.That(e.CancellationToken, Is.EqualTo(cancel.Token));
         }
     }

@@ -26,14 +26,19 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
 
     [Test]
     [Category(Lane.Slow)]
-    public void An_answer_that_never_comes_ends_the_connection_and_not_every_later_call([Values] bool async)
+    public async Task An_answer_that_never_comes_ends_the_connection_and_not_every_later_call([Values] bool async)
     {
-        Assert.ThrowsAsync<IpcException>(() => Start(async, Short, out _));
+        await Assert.ThrowsAsync<IpcException>(() => Start(async, Short, out _));
         _ = Peer.ReadRequest();
-        IpcException? e = null;
-        Wait.Until(
-            () => (e = Assert.CatchAsync<IpcException>(() => Start(async, Short, out _))) is IpcClosedException,
-            "the end of the connection");
+        IpcException? e;
+        using CancellationTokenSource bound = new(Wait.Bound);
+        do
+        {
+            e = await Assert.CatchAsync<IpcException>(() => Start(async, Short, out _));
+        }
+        while (e is not IpcClosedException && !bound.IsCancellationRequested);
+
+        Assert.That(e, Is.InstanceOf<IpcClosedException>());
         Assert.That(e!.Message, Does.StartWith("The daemon took a request and did not answer it within 1 s."));
         Peer.WaitClosed();
     }
@@ -44,7 +49,7 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
         using CancellationTokenSource cancel = new();
         Task<int> first = Connection.RequestAsync(Ask, new byte[64], Long, cancel.Token).AsTask();
         await cancel.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
 
         // Each of these calls times out, and leaves the connection open.
         Connection.Requests.AnswerTimeout = TimeSpan.Zero;
@@ -59,8 +64,8 @@ public class ForgottenAnswerTests(IpcConnectionType transport) : RequestFixture(
     public async Task A_daemon_that_takes_no_request_may_stand_still_for_longer([Values] bool async)
     {
         // The request lies there unread, as while the daemon stands still or forms a ring.
-        Assert.ThrowsAsync<IpcException>(() => Start(async, Short, out _));
-        Assert.ThrowsAsync<IpcException>(() => Start(async, TimeSpan.FromSeconds(1.5), out _));
+        await Assert.ThrowsAsync<IpcException>(() => Start(async, Short, out _));
+        await Assert.ThrowsAsync<IpcException>(() => Start(async, TimeSpan.FromSeconds(1.5), out _));
         Task<int> last = Start(async, Long, out _);
         _ = Peer.ReadRequest();
         Peer.Respond(RawPeer.QuorateResponse(true));

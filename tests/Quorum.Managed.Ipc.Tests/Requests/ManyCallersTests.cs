@@ -58,7 +58,7 @@ public class ManyCallersTests(IpcConnectionType transport) : RequestFixture(tran
         Pile(1);
         Task[] backlog = [.. Enumerable.Range(0, 1000).Select(
             i => Start(async: true, TimeSpan.FromMilliseconds(1 + (i % 50)), out _))];
-        Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(Task.WhenAll(backlog)));
+        await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(Task.WhenAll(backlog)));
 
         Task<int> next = Connection.RequestAsync(RawPeer.Request(7), new byte[64], Long).AsTask();
 
@@ -92,13 +92,13 @@ public class ManyCallersTests(IpcConnectionType transport) : RequestFixture(tran
     }
 
     [Test]
-    public void Timeout_behind_others_at_a_silent_daemon_says_that_nothing_was_sent([Values] bool async)
+    public async Task Timeout_behind_others_at_a_silent_daemon_says_that_nothing_was_sent([Values] bool async)
     {
         Pile(12);
 
         Task asking = Start(async, TimeSpan.FromMilliseconds(20), out _);
 
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Error, Is.EqualTo(CorosyncError.TryAgain));
         Assert.That(e.Message, Does.Contain("did not answer within 0.02 s. The request was not sent; 12 other calls"));
     }

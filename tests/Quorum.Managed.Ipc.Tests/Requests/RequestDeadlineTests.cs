@@ -16,7 +16,7 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
         Task<int> first = Start(firstAsync, Long, out _);
         Assert.That(Peer.ReadRequest(), Is.EqualTo(Ask));
         Task<int> asking = Start(async, TimeSpan.FromMilliseconds(20), out _);
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         Assert.That(e.Message, Does.Contain("within 0.02 s"));
         Assert.That(Peer.HasRequest, Is.False);
@@ -32,7 +32,8 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
         using CancellationTokenSource cancel = new();
         Task<int> asking = Connection.RequestAsync(Ask, new byte[64], Long, cancel.Token).AsTask();
         await cancel.CancelAsync();
-        OperationCanceledException e = Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking))!;
+        OperationCanceledException e =
+            (await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.CancellationToken, Is.EqualTo(cancel.Token));
         Peer.Respond(RawPeer.QuorateResponse(true));
         Assert.That(await Wait.ForAsync(first), Is.EqualTo(32));
@@ -40,7 +41,7 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
     }
 
     [Test]
-    public void A_request_that_gets_its_turn_after_its_limit_sends_nothing([Values] bool async)
+    public async Task A_request_that_gets_its_turn_after_its_limit_sends_nothing([Values] bool async)
     {
         TimeSpan limit = TimeSpan.FromSeconds(7);
         // The default deadline is past.
@@ -53,29 +54,29 @@ public class RequestDeadlineTests(IpcConnectionType transport) : RequestFixture(
         Task asking = async
             ? new ValueTask(late, late.Version).AsTask()
             : OwnThread.Run(() => Connection.Requests.Run(late));
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         Assert.That(e.Message, Does.Contain($"{Connection.Address} did not answer within 7 s"));
         Assert.That(Peer.HasRequest, Is.False);
     }
 
     [Test]
-    public void The_message_never_says_within_0_s([Values] bool async)
+    public async Task The_message_never_says_within_0_s([Values] bool async)
     {
         Task<int> asking = Start(async, TimeSpan.FromMicroseconds(100), out _);
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Message, Does.Contain("within 0.0001 s"));
     }
 
     [Test]
-    public void Connect_ends_at_a_deadline_that_comes_before_its_timeout([Values] bool blocking)
+    public async Task Connect_ends_at_a_deadline_that_comes_before_its_timeout([Values] bool blocking)
     {
         using RawDaemon silent = new();
         IpcConnectionOptions options =
             Options with { Addresses = [IpcAddress.Abstract(silent.Name)], ConnectTimeout = TimeSpan.FromHours(1) };
         Task connecting = OwnThread.Run(
             () => new IpcConnector(options, default).ConnectAsync(blocking, CancellationToken.None).AsTask()).Unwrap();
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting))!;
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting)))!;
         Assert.That(e.Message, Does.Contain("within 3600 s"));
     }
 }

@@ -132,52 +132,52 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
     }
 
     [Test]
-    public void Request_with_a_cancelled_token_sends_nothing()
+    public async Task Request_with_a_cancelled_token_sends_nothing()
     {
-        Assert.CatchAsync<OperationCanceledException>(
+        await Assert.CatchAsync<OperationCanceledException>(
             () => Connection.RequestAsync(Ask, new byte[64], Long, new CancellationToken(canceled: true)).AsTask());
         Assert.That(Peer.HasRequest, Is.False);
     }
 
     [Test]
-    public void Request_in_flight_when_the_daemon_dies_fails_at_once([Values] bool async)
+    public async Task Request_in_flight_when_the_daemon_dies_fails_at_once([Values] bool async)
     {
         Task<int> asking = Start(async, Timeout.InfiniteTimeSpan, out _);
         _ = Peer.ReadRequest();
         Peer.Die();
-        IpcClosedException e = Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking))!;
+        IpcClosedException e = (await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ENOTCONN));
-        IpcClosedException later = Assert.ThrowsAsync<IpcClosedException>(() => Start(async, Long, out _))!;
+        IpcClosedException later = (await Assert.ThrowsAsync<IpcClosedException>(() => Start(async, Long, out _)))!;
         Assert.That(later.InnerException, Is.SameAs(e), "the first reason is kept");
     }
 
     [Test]
-    public void Request_in_flight_sees_the_daemons_death_behind_unread_doorbells()
+    public async Task Request_in_flight_sees_the_daemons_death_behind_unread_doorbells()
     {
         Task<int> asking = Start(false, Timeout.InfiniteTimeSpan, out _);
         _ = Peer.ReadRequest();
         Assert.That(Peer.SendEvent(new byte[60]));
         Peer.Die();
-        Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking));
+        await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking));
     }
 
     [Test]
-    public void Dispose_ends_a_request_in_flight_and_closes_the_connection([Values] bool async)
+    public async Task Dispose_ends_a_request_in_flight_and_closes_the_connection([Values] bool async)
     {
         Task<int> asking = Start(async, Timeout.InfiniteTimeSpan, out _);
         _ = Peer.ReadRequest();
         Connection.Dispose();
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking));
         Peer.WaitClosed();
     }
 
     [Test]
-    public void Response_longer_than_its_buffer_closes_the_connection()
+    public async Task Response_longer_than_its_buffer_closes_the_connection()
     {
         Task<int> asking = Start(false, Long, out byte[] response);
         _ = Peer.ReadRequest();
         Peer.Respond(new byte[response.Length + 1]);
-        IpcClosedException e = Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking))!;
+        IpcClosedException e = (await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.EBADMSG));
         Peer.WaitClosed();
     }
@@ -196,10 +196,11 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
     }
 
     [Test]
-    public void Request_times_out_while_flow_control_stays_on([Values] bool async)
+    public async Task Request_times_out_while_flow_control_stays_on([Values] bool async)
     {
         Peer.FlowControl = 1;
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Start(async, TimeSpan.FromMilliseconds(50), out _))!;
+        IpcException e =
+            (await Assert.ThrowsAsync<IpcException>(() => Start(async, TimeSpan.FromMilliseconds(50), out _)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         Assert.That(Peer.HasRequest, Is.False);
     }
@@ -210,7 +211,8 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
         byte[] large = new byte[65537];
         byte[] response = new byte[64];
         IpcException e = async
-            ? Assert.ThrowsAsync<IpcException>(async () => await Connection.RequestAsync(large, response, Long))!
+            ? (await Assert.ThrowsAsync<IpcException>(
+                async () => await Connection.RequestAsync(large, response, Long)))!
             : Assert.Throws<IpcException>(() => Connection.Request(large, response, Long))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.EMSGSIZE));
         Assert.That(Peer.HasRequest, Is.False);
@@ -280,7 +282,7 @@ public class RequestTests(IpcConnectionType transport, WaitStrategy strategy) : 
     {
         IpcException e = await GrowingLimit.RunAsync(
             TimeSpan.FromMilliseconds(50),
-            limit => Task.FromResult(Assert.ThrowsAsync<IpcException>(() => Start(async, limit, out _))!),
+            async limit => (await Assert.ThrowsAsync<IpcException>(() => Start(async, limit, out _)))!,
             _ => Peer.HasRequest);
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         _ = Peer.ReadRequest();

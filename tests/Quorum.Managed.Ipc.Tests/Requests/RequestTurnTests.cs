@@ -188,7 +188,7 @@ public class RequestTurnTests(IpcConnectionType transport) : RequestFixture(tran
         });
         Task<int> last = StartUntilItWaits(async: false, Long, out _);
         waiting!.Interrupt();
-        Assert.ThrowsAsync<ThreadInterruptedException>(() => Wait.ForAsync(interrupted));
+        await Assert.ThrowsAsync<ThreadInterruptedException>(() => Wait.ForAsync(interrupted));
         Peer.Respond(RawPeer.QuorateResponse(true));
         _ = Peer.ReadRequest();
         Peer.Respond(RawPeer.QuorateResponse(true));

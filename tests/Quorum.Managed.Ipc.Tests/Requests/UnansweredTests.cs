@@ -54,17 +54,17 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
     }
 
     [Test]
-    public void Nothing_is_sent_when_the_guard_throws([Values] bool async)
+    public async Task Nothing_is_sent_when_the_guard_throws([Values] bool async)
     {
-        Assert.ThrowsAsync<NotSupportedException>(
+        await Assert.ThrowsAsync<NotSupportedException>(
             () => Start(async, Both, Long, static () => throw new NotSupportedException()));
         Assert.That(Peer.HasRequest, Is.False);
     }
 
     [Test]
-    public void Nothing_is_sent_with_a_token_that_is_already_cancelled([Values] bool async)
+    public async Task Nothing_is_sent_with_a_token_that_is_already_cancelled([Values] bool async)
     {
-        Assert.CatchAsync<OperationCanceledException>(
+        await Assert.CatchAsync<OperationCanceledException>(
             () => Start(async, Both, Long, cancellationToken: new CancellationToken(canceled: true)));
         Assert.That(Peer.HasRequest, Is.False);
     }
@@ -89,7 +89,8 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
     public async Task Nothing_is_sent_when_the_time_passes([Values] bool async)
     {
         Peer.FlowControl = 2;
-        IpcException e = Assert.ThrowsAsync<IpcException>(() => Start(async, Both, TimeSpan.FromMilliseconds(20)))!;
+        IpcException e =
+            (await Assert.ThrowsAsync<IpcException>(() => Start(async, Both, TimeSpan.FromMilliseconds(20))))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
         Assert.That(Peer.HasRequest, Is.False);
 
@@ -105,7 +106,7 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
         using CancellationTokenSource cancel = new();
         Task waiting = Start(async: true, Both, Timeout.InfiniteTimeSpan, cancellationToken: cancel.Token);
         await cancel.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(waiting));
         Assert.That(Peer.HasRequest, Is.False);
     }
 
@@ -138,7 +139,7 @@ public class UnansweredTests(IpcConnectionType transport, WaitStrategy strategy)
 
         IpcException e = await GrowingLimit.RunAsync(
             TimeSpan.FromMilliseconds(50),
-            limit => Task.FromResult(Assert.ThrowsAsync<IpcException>(() => Start(async, [.. Many, .. Ask], limit))!),
+            async limit => (await Assert.ThrowsAsync<IpcException>(() => Start(async, [.. Many, .. Ask], limit)))!,
             _ => Peer.HasRequest);
         int sent = 0;
         while (Peer.HasRequest)

@@ -21,12 +21,12 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
             SendTwo(peer);
             peer.Die();
             Assert.That(await FailureOfRequestAsync(connection, async), Is.EqualTo(Errno.ENOTCONN));
-            ExpectTwoAndTheEnd(connection);
+            await ExpectTwoAndTheEndAsync(connection);
         }
     }
 
     [Test]
-    public void Events_are_read_after_an_abort_over_the_death()
+    public async Task Events_are_read_after_an_abort_over_the_death()
     {
         (IpcConnection connection, RawPeer peer) = Connect();
         using (connection)
@@ -34,12 +34,12 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
         {
             SendTwo(peer);
             connection.Abort(IpcStage.Request, new IpcClosedException(IpcStage.Request, Errno.ENOTCONN, "gone"));
-            ExpectTwoAndTheEnd(connection);
+            await ExpectTwoAndTheEndAsync(connection);
         }
     }
 
     [Test]
-    public void No_event_is_read_after_a_broken_protocol()
+    public async Task No_event_is_read_after_a_broken_protocol()
     {
         (IpcConnection connection, RawPeer peer) = Connect();
         using (connection)
@@ -49,7 +49,7 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
             connection.Abort(IpcStage.Request, new InvalidDataException("no response looks like this"));
             Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(new byte[64]));
             Assert.Throws<IpcClosedException>(() => connection.WaitForEvent(Long));
-            Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
+            await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
         }
     }
 
@@ -75,7 +75,7 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
         }
     }
 
-    internal static void ExpectTwoAndTheEnd(IpcConnection connection)
+    internal static async Task ExpectTwoAndTheEndAsync(IpcConnection connection)
     {
         byte[] buffer = new byte[4672];
         Assert.That(connection.WaitForEvent(Long));
@@ -85,6 +85,6 @@ public class LastWordsTests(IpcConnectionType transport) : RawDaemonFixture(tran
         IpcClosedException e = Assert.Throws<IpcClosedException>(() => connection.TryReadEvent(buffer))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.ENOTCONN));
         Assert.Throws<IpcClosedException>(() => connection.WaitForEvent(Long));
-        Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
+        await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(connection.WaitForEventAsync().AsTask()));
     }
 }

@@ -11,7 +11,7 @@ set -euo pipefail
 export DOTNET_CLI_UI_LANGUAGE=en
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 simulation=tests/Quorum.Managed.Simulation.Tests
-program=$simulation/bin/Release/net10.0/Quorum.Managed.Simulation.Tests.dll
+program=$simulation/bin/Release/net11.0/Quorum.Managed.Simulation.Tests.dll
 
 build() { # PROJECT
     local output
@@ -29,7 +29,7 @@ run_unit_tests() { # CHANGE PROJECT...
         filter+="&FullyQualifiedName!~$name"
     done
     for project in "${@:2}"; do
-        if ! DRAWN_CHANGE=$1 dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --filter "$filter" \
+        if ! DRAWN_CHANGE=$1 dotnet test "tests/$project/bin/Release/net11.0/$project.dll" --filter "$filter" \
             --blame-hang-timeout 90s --blame-hang-dump-type none -- NUnit.StopOnError=true >"unit-$1.log" 2>&1; then
             result="fails: $(grep -m 1 -E '^ +Failed |aborted' "unit-$1.log" || true)"
             break

@@ -53,7 +53,7 @@ internal static class Runtime
                 action();
                 break;
             case Task task:
-                ExecuteFromThreadPool(task, null);
+                ExecuteDirectly(task, null);
                 break;
             default:
                 ((IThreadPoolWorkItem)work).Execute();
@@ -92,5 +92,5 @@ internal static class Runtime
         : [];
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void ExecuteFromThreadPool(Task task, System.Threading.Thread? thread);
+    private static extern void ExecuteDirectly(Task task, System.Threading.Thread? thread);
 }

@@ -32,11 +32,11 @@ public sealed class AskOnceTests : SimulatorFixture
     }
 
     [Test]
-    public void Cmap_stays_to_blame_if_it_was_silent()
+    public async Task Cmap_stays_to_blame_if_it_was_silent()
     {
         using IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
         QuorumConnectionOptions options = At(1);
-        Assert.CatchAsync<QuorumException>(
+        await Assert.CatchAsync<QuorumException>(
             () => AskAsync(options with { ConnectTimeout = TimeSpan.FromMilliseconds(100) }, wantsMembers: true));
         Assert.That(_blamed, Is.EqualTo((string[])["cmap", "cmap"]));
     }

@@ -153,7 +153,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
     {
         Task leading = _member.LeadAsync(new(0, null, _reports), CancellationToken.None);
         Nodes.Cluster.Kill(1);
-        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(leading));
         await _member.LeaveAsync();
     }
 
@@ -173,7 +173,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
 
         await HearAsync(newcomer, ElectionMessageKind.Idle);
         await _member.DisposeAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
 
     [Test]
@@ -225,7 +225,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
         await PassUntilAsync(
             () => _reports.Failures.Any(static one => one?.Message.Contains("has chosen") == true), "the reason");
         await _member.DisposeAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
 
         CpgNotification next = await Wait.ForAsync(
             witness.ReadNotificationsAsync(),
@@ -279,7 +279,7 @@ public sealed class ElectionMemberTests : SimulatorFixture
 
         await Wait.UntilAsync(() => !reports.IsEmpty, "the first report");
         await _member.DisposeAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
         Assert.That(reports, Is.EqualTo(new Exception?[] { null }));
     }
 

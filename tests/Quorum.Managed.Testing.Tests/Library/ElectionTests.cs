@@ -219,7 +219,7 @@ public sealed class ElectionTests
         Task first = RunAsync(new(), stop.Token);
         Task<bool> second = RunAsync(new() { Restart = false }, CancellationToken.None);
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(first));
 
         await using CpgConnection pacemaker = await CpgConnection.ConnectAsync(PatientOptions.At(endpoint));
         await pacemaker.JoinAsync("crmd\0");
@@ -268,7 +268,7 @@ public sealed class ElectionTests
             "its claim or its end");
         Assert.That(next, Is.InstanceOf<CpgGroupChanged>());
         await election.DisposeAsync();
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
     }
 
     [Test]
@@ -414,7 +414,7 @@ public sealed class ElectionTests
         public async ValueTask DisposeAsync()
         {
             await _stop.CancelAsync();
-            Assert.CatchAsync<OperationCanceledException>(() => _running);
+            await Assert.CatchAsync<OperationCanceledException>(() => _running);
             await Election.DisposeAsync();
             _stop.Dispose();
         }

@@ -21,11 +21,11 @@ public sealed class GroupSafeguardTests : SimulatorFixture
             await SendAsync();
         }
 
-        QuorumException error = Assert.CatchAsync<QuorumException>(SendAsync)!;
+        QuorumException error = (await Assert.CatchAsync<QuorumException>(SendAsync))!;
         Assert.That((error.Error, error.IsTransient), Is.EqualTo((CorosyncError.NoSpace, false)));
         Assert.That(error.Message, Does.Contain("ReadNotificationsAsync"));
         Assert.That(member.GetMembers(Name), Has.Count.EqualTo(1));
-        Assert.CatchAsync<QuorumException>(SendAsync);
+        await Assert.CatchAsync<QuorumException>(SendAsync);
 
         _ = read == "Dispatch"
             ? member.Dispatch(DispatchFlags.One)
@@ -60,7 +60,8 @@ public sealed class GroupSafeguardTests : SimulatorFixture
         for (int i = 0; i < 70; i++)
         {
             Assert.Throws<InvalidOperationException>(() => member.Send(Large));
-            Assert.CatchAsync<OperationCanceledException>(() => member.SendAsync(Large, new(canceled: true)).AsTask());
+            await Assert.CatchAsync<OperationCanceledException>(
+                () => member.SendAsync(Large, new(canceled: true)).AsTask());
         }
 
         await member.JoinAsync(Name);
@@ -83,7 +84,7 @@ public sealed class GroupSafeguardTests : SimulatorFixture
         await using CpgConnection member = await CpgConnection.ConnectAsync(At(1));
         QuorumException error = blocks
             ? Assert.Catch<QuorumException>(() => member.Join(Name))!
-            : Assert.CatchAsync<QuorumException>(() => member.JoinAsync(Name).AsTask())!;
+            : (await Assert.CatchAsync<QuorumException>(() => member.JoinAsync(Name).AsTask()))!;
         Assert.That((error.Error, error.IsTransient), Is.EqualTo((CorosyncError.NotSupported, false)));
         Assert.That(error.Message, Does.Contain("3.1.6"));
 

@@ -124,7 +124,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
         await using CpgConnection candidate = await JoinAsync(2, ElectionGroups.Candidates(Name));
         Refuses = static (service, id) =>
             (service, id) == ("cpg", CpgJoinRequest.ResponseId) ? CorosyncError.Access : null;
-        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(At(1))));
+        await Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(At(1))));
     }
 
     [Test]
@@ -136,7 +136,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
         {
             RequestTimeout = TimeSpan.FromSeconds(1),
         };
-        Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)));
+        await Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)));
     }
 
     // On a busy machine a request can time out first.
@@ -150,7 +150,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
             RequestTimeout = TimeSpan.FromSeconds(0.5),
         };
         QuorumException error =
-            Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options)))!;
+            (await Assert.CatchAsync<QuorumException>(() => Wait.ForAsync(LeaderElection.GetLeadersAsync(options))))!;
         Assert.That(error.Message, Does.Contain("no message for 1 s").Or.Contain(" within "));
     }
 
@@ -239,7 +239,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
         Refuses = static (_, id) => id == CpgJoinRequest.ResponseId ? CorosyncError.Access : null;
         Task<CpgConnection> joining = ConnectorAt(1).JoinAsync(Name, static _ => { }, CancellationToken.None);
         await TimerAsync(0.25);
-        Assert.CatchAsync<QuorumException>(() => PassUntilAsync(joining, "the error"));
+        await Assert.CatchAsync<QuorumException>(() => PassUntilAsync(joining, "the error"));
     }
 
     [Test]

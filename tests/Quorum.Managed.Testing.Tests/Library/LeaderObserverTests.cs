@@ -83,7 +83,7 @@ public sealed class LeaderObserverTests
         await pacemaker.JoinAsync("crmd\0");
         await Wait.UntilAsync(() => standby.Error is null, "the end of the error");
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => run);
+        await Assert.CatchAsync<OperationCanceledException>(() => run);
     }
 
     // The resource agent removes the key when Pacemaker moves the resource to another node.
@@ -105,7 +105,7 @@ public sealed class LeaderObserverTests
 
         await Wait.UntilAsync(() => standby.Error is null, "the end of the error");
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => run);
+        await Assert.CatchAsync<OperationCanceledException>(() => run);
     }
 
     [Test]
@@ -139,7 +139,7 @@ public sealed class LeaderObserverTests
 
         Assert.That(text, Does.EndWith("Set a longer totem.consensus."));
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => run);
+        await Assert.CatchAsync<OperationCanceledException>(() => run);
     }
 
     [Test]

@@ -14,7 +14,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
     {
         TaskCompletionSource<CmapConnection> connected = new();
         DaemonRecords records = new(At(1), TimeSpan.FromMilliseconds(1), (_, _, _) => new(connected.Task));
-        Assert.ThrowsAsync<QuorumException>(() => records.ReadStallAsync(default).AsTask());
+        await Assert.ThrowsAsync<QuorumException>(() => records.ReadStallAsync(default).AsTask());
         records.Dispose();
 
         await using CmapConnection late = await CmapConnection.ConnectAsync(At(1));
@@ -32,7 +32,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
             await CmapConnection.ConnectAsync(options with { RequestTimeout = TimeSpan.FromMilliseconds(10) });
         using DaemonRecords records = new(options, Wait.Bound, (_, _, _) => new(cmap));
         using IDisposable hang = Nodes[1].Inject(SimulatorFault.Hang());
-        Assert.ThrowsAsync<QuorumException>(() => read == "statistics"
+        await Assert.ThrowsAsync<QuorumException>(() => read == "statistics"
             ? records.ReadStallAsync(default).AsTask()
             : records.ReadConfigurationAsync(onlyTiming: read == "timeouts", default).AsTask());
         Assert.That(
@@ -228,7 +228,7 @@ public sealed class MonitorReadingTests : SimulatorFixture
         Time.Advance(interval);
         _ = await sender.StepAsync(interval, never, limit.Token);
         Time.Advance(TimeSpan.FromMinutes(1));
-        Assert.ThrowsAsync<IOException>(() => sender.StepAsync(interval, never, limit.Token).AsTask());
+        await Assert.ThrowsAsync<IOException>(() => sender.StepAsync(interval, never, limit.Token).AsTask());
     }
 
     [Test]

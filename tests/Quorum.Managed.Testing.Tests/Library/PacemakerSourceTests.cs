@@ -59,7 +59,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await TimerAsync(5);
         Assert.That(reports.Failures, Has.Count.EqualTo(2).And.All.InstanceOf<InvalidOperationException>());
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
 
     [Test]
@@ -81,7 +81,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
     public async Task Connection_whose_tracker_is_refused_is_closed()
     {
         Refuses = static (_, _) => CorosyncError.Access;
-        Assert.CatchAsync<QuorumException>(() => LeaderKeyFollower.ConnectAsync(Name, At(1), Time, default));
+        await Assert.CatchAsync<QuorumException>(() => LeaderKeyFollower.ConnectAsync(Name, At(1), Time, default));
         await Wait.UntilAsync(() => ConnectionsTo("cmap") == 0, "the end of the connection");
     }
 
@@ -296,7 +296,7 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             CreateSource().LeadAsync(new(0, null, reports), stop.Token);
         await PassShortWaitsUntilAsync(() => reports.Failures.Count > 1, "the end of an attempt");
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
     }
 
     private async Task<ILeaderTerm> LeadPromptlyAsync()

@@ -60,7 +60,7 @@ public sealed class StandingTests : SimulatorFixture
         Standing answer = await AskAsync();
         Assert.That((answer.Role, answer.Reason), Is.EqualTo((ElectionRole.Candidate, election.Error!.Message)));
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(running));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(running));
     }
 
     [Test]

@@ -112,7 +112,7 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
         int atStart = Volatile.Read(ref connections);
         await PassUntilAsync(() => Volatile.Read(ref lists) >= 10, "further looks");
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
         Assert.That(connections, Is.Positive.And.EqualTo(atStart));
     }
 

@@ -45,7 +45,7 @@ public sealed class MonitorRunTests : MonitorFixture
 
         Task run = Monitor.RunWhileQuorateAsync(_ => stop.CancelAsync(), new() { Restart = restart }, stop.Token);
 
-        Assert.CatchAsync<OperationCanceledException>(() => run.WaitAsync(Bound));
+        await Assert.CatchAsync<OperationCanceledException>(() => run.WaitAsync(Bound));
     }
 
     [Test]

@@ -89,7 +89,7 @@ public sealed class PeriodWorkTests
         await Wait.UntilAsync(() => time.IsArmed(Second, Second), "the timer of the grace");
         time.Advance(Second);
 
-        TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        TimeoutException? error = await Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         Assert.That(error?.Message, Does.Contain("after the period ended").And.EndWith("is cancelled."));
         Assert.That((work.OverdueIn, work.IsSimulated, work.Ended.IsCompleted), Is.EqualTo((period, true, false)));
         end.SetResult();
@@ -225,8 +225,8 @@ public sealed class PeriodWorkTests
     }
 
     [Test]
-    public void Step_that_is_cancelled_throws_although_there_is_time_for_it() =>
-        Assert.CatchAsync<OperationCanceledException>(() => StepTime.WaitAsync(
+    public async Task Step_that_is_cancelled_throws_although_there_is_time_for_it() =>
+        await Assert.CatchAsync<OperationCanceledException>(() => StepTime.WaitAsync(
             Second, static () => 2 * Second, static () => null, TimeProvider.System, new(canceled: true)));
 
     [Test]

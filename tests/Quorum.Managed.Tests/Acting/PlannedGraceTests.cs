@@ -91,7 +91,7 @@ public sealed class PlannedGraceTests : MonitorFixture
 
         await (then == Then.Loss ? lose() : Task.CompletedTask);
         Time.Advance(then == Then.Loss ? Interval : Second);
-        TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(call));
+        TimeoutException? error = await Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(call));
         Assert.That(error?.Message, Does.StartWith("The work still runs " + (then == Then.Loss ? "29" : "30")));
         end.SetResult();
     }

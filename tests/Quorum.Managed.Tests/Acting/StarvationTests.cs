@@ -11,7 +11,7 @@ public sealed class StarvationTests
     [TestCase(1000, 400, false)]
     [TestCase(100, 120, true)]
     [TestCase(100, 80, false)]
-    public void Pool_is_blamed_if_a_thread_came_after_half_of_the_grace_and_more_than_a_moment(
+    public async Task Pool_is_blamed_if_a_thread_came_after_half_of_the_grace_and_more_than_a_moment(
         int grace, int waited, bool isBlamed)
     {
         Clock time = new(TimeSpan.FromMilliseconds(waited));
@@ -25,7 +25,7 @@ public sealed class StarvationTests
         Wait.Until(() => time.HasPoolCome && ThreadPool.PendingWorkItemCount == 0, "the pool");
         time.Ticks = TimeSpan.FromMilliseconds(grace).Ticks;
 
-        TimeoutException? error = Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
+        TimeoutException? error = await Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         end.SetResult();
         Assert.That(error?.Message, Does.EndWith(isBlamed ? "blocks threads of the pool." : "is cancelled."));
 

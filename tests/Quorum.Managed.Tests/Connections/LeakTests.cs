@@ -51,14 +51,13 @@ public sealed class LeakTests(IpcConnectionType transport) : QuorumConnectionFix
     });
 
     [Test]
-    public Task Connect_that_fails_leaves_nothing([Values] Failure failure) => AssertNoLeakAsync(() =>
+    public Task Connect_that_fails_leaves_nothing([Values] Failure failure) => AssertNoLeakAsync(async () =>
     {
         using RawDaemon daemon = new();
         QuorumConnectionOptions options = Options with { Endpoint = QuorumEndpoint.Abstract(daemon.Name) };
         Task<QuorumConnection> connecting = QuorumConnection.ConnectAsync(options).AsTask();
         Fail(daemon, failure);
-        Assert.ThrowsAsync<QuorumConnectException>(() => Wait.ForAsync(connecting));
-        return Task.CompletedTask;
+        await Assert.ThrowsAsync<QuorumConnectException>(() => Wait.ForAsync(connecting));
     });
 
     [Test]
@@ -92,7 +91,7 @@ public sealed class LeakTests(IpcConnectionType transport) : QuorumConnectionFix
         }
 
         await cancel.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(connecting));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(connecting));
     });
 
     [Test]
@@ -131,15 +130,15 @@ public sealed class LeakTests(IpcConnectionType transport) : QuorumConnectionFix
                         break;
                     case WaitEnd.Cancellation:
                         await cancel.CancelAsync();
-                        Assert.CatchAsync<OperationCanceledException>(() => waiting);
+                        await Assert.CatchAsync<OperationCanceledException>(() => waiting);
                         break;
                     case WaitEnd.Disposal:
                         connection.Dispose();
-                        Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
+                        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
                         break;
                     case WaitEnd.Death:
                         peer.Die();
-                        Assert.ThrowsAsync<QuorumConnectionClosedException>(() => waiting);
+                        await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => waiting);
                         break;
                 }
             }

@@ -21,10 +21,10 @@ public class QuorumConnectionOptionsTests
     }
 
     [TestCaseSource(nameof(GoodOptions))]
-    public void Connect_with_an_option_at_its_limit_goes_on(QuorumConnectionOptions options)
+    public async Task Connect_with_an_option_at_its_limit_goes_on(QuorumConnectionOptions options)
     {
         Assert.Throws<QuorumConnectException>(() => QuorumConnection.Connect(options));
-        Assert.ThrowsAsync<QuorumConnectException>(async () => await QuorumConnection.ConnectAsync(options));
+        await Assert.ThrowsAsync<QuorumConnectException>(async () => await QuorumConnection.ConnectAsync(options));
     }
 
     [Test]

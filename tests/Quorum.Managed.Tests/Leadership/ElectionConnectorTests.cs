@@ -16,7 +16,7 @@ public sealed class ElectionConnectorTests
         ElectionConnector connector = new(new CorosyncConnectionOptions(), time);
         QuorumException away = new(CorosyncError.TryAgain, Errno.ECONNREFUSED, IpcStage.Connect, "away");
         TimeSpan longest = TimeSpan.FromMilliseconds(250);
-        Assert.ThrowsAsync<QuorumException>(() => connector.ConnectAsync<int>(_ => throw away, default));
+        await Assert.ThrowsAsync<QuorumException>(() => connector.ConnectAsync<int>(_ => throw away, default));
 
         for (int attempt = 2; attempt <= 8; attempt++)
         {
@@ -30,7 +30,8 @@ public sealed class ElectionConnectorTests
             Assert.That(connecting.Exception?.InnerException, attempt < 8 ? Is.SameAs(away) : Is.Null);
         }
 
-        Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(connector.ConnectAsync<int>(_ => throw away, default)));
+        await Assert.ThrowsAsync<QuorumException>(
+            () => Wait.ForAsync(connector.ConnectAsync<int>(_ => throw away, default)));
         using CancellationTokenSource stop = new();
         _ = connector.ConnectAsync(_ => Task.FromResult(1), stop.Token);
         Assert.That(time.IsArmed(longest / 5, longest / 2));
@@ -62,7 +63,7 @@ public sealed class ElectionConnectorTests
         time.Jump(TimeSpan.FromMinutes(1));
         slow.SetException(Refused);
 
-        Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(first));
+        await Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(first));
         await Wait.UntilAsync(() => second.IsCompleted || time.Armed == 1, "the pause");
         Assert.That(second.IsCompleted, Is.False);
     }

@@ -35,21 +35,21 @@ public sealed class ElectionMisuseTests
 
     [TestCase(-1)]
     [TestCase((24 * 3600) + 1)]
-    public void Grace_outside_of_its_range_is_refused(int seconds)
+    public async Task Grace_outside_of_its_range_is_refused(int seconds)
     {
         using LeaderElection election = new("billing", new() { Connection = NoDaemon });
         RunWhileLeaderOptions options = new() { Grace = TimeSpan.FromSeconds(seconds) };
 
-        Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
             () => Wait.ForAsync(election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, options)));
     }
 
     [Test]
-    public void Run_without_work_is_refused()
+    public async Task Run_without_work_is_refused()
     {
         using LeaderElection election = new("billing", new() { Connection = NoDaemon });
 
-        Assert.ThrowsAsync<ArgumentNullException>(() => Wait.ForAsync(election.RunWhileLeaderAsync(null!)));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => Wait.ForAsync(election.RunWhileLeaderAsync(null!)));
     }
 
     [Test]
@@ -62,11 +62,11 @@ public sealed class ElectionMisuseTests
     }
 
     [Test]
-    public void List_of_leaders_refuses_options_that_are_not_valid() =>
-        Assert.CatchAsync<ArgumentException>(() => LeaderElection.GetLeadersAsync(Invalid));
+    public async Task List_of_leaders_refuses_options_that_are_not_valid() =>
+        await Assert.CatchAsync<ArgumentException>(() => LeaderElection.GetLeadersAsync(Invalid));
 
     [Test]
-    public void Step_of_negative_length_is_refused() => Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+    public async Task Step_of_negative_length_is_refused() => await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
         () => StepTime.WaitAsync(
             TimeSpan.FromTicks(-1), static () => TimeSpan.Zero, static () => null, TimeProvider.System, default));
 }

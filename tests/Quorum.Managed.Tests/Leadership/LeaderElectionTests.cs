@@ -184,7 +184,7 @@ public sealed class LeaderElectionTests
         await Wait.ForAsync(election.DisposeAsync().AsTask());
 
         work.SetResult();
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
     }
 
     [Test]
@@ -443,13 +443,13 @@ public sealed class LeaderElectionTests
     }
 
     [Test]
-    public void Cancelled_run_throws_with_the_callers_token()
+    public async Task Cancelled_run_throws_with_the_callers_token()
     {
         using CancellationTokenSource stop = new();
         Task<bool> run = _election.RunWhileLeaderAsync((_, _) => Task.CompletedTask, cancellationToken: stop.Token);
         stop.Cancel();
 
-        OperationCanceledException e = Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(run))!;
+        OperationCanceledException e = (await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(run)))!;
         Assert.That(e.CancellationToken, Is.EqualTo(stop.Token));
     }
 
@@ -459,7 +459,7 @@ public sealed class LeaderElectionTests
         Task<bool> run = _election.RunWhileLeaderAsync((_, _) => Task.CompletedTask);
         await Wait.ForAsync(_election.DisposeAsync().AsTask());
 
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(run));
     }
 
     [TestCase("")]
@@ -545,8 +545,8 @@ public sealed class LeaderElectionTests
     }
 
     [Test]
-    public void List_of_leaders_checks_its_options() =>
-        Assert.CatchAsync<ArgumentException>(() =>
+    public async Task List_of_leaders_checks_its_options() =>
+        await Assert.CatchAsync<ArgumentException>(() =>
             LeaderElection.GetLeadersAsync(NoDaemon.Connection with { RequestTimeout = TimeSpan.FromSeconds(-5) }));
 
     // The disposal reaches the call on the thread pool, so each round is a race.

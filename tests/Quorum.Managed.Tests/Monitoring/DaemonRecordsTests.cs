@@ -107,11 +107,11 @@ public sealed class DaemonRecordsTests
     }
 
     [Test]
-    public void Cancelled_reading_does_not_blame_the_daemon()
+    public async Task Cancelled_reading_does_not_blame_the_daemon()
     {
         using DaemonRecords records = new(
             new CorosyncConnectionOptions(), Wait.Bound, static (_, _, token) => new(LateAsync(token)));
-        Assert.CatchAsync<OperationCanceledException>(() => records.ReadStallAsync(new(canceled: true)).AsTask());
+        await Assert.CatchAsync<OperationCanceledException>(() => records.ReadStallAsync(new(canceled: true)).AsTask());
 
         static async Task<CmapConnection> LateAsync(CancellationToken token)
         {

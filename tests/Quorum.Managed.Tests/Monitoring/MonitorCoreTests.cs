@@ -123,10 +123,10 @@ public sealed class MonitorCoreTests
     }
 
     [Test]
-    public void Watch_that_is_cancelled_gives_no_snapshot()
+    public async Task Watch_that_is_cancelled_gives_no_snapshot()
     {
         using MonitorCore core = Quorate(static _ => { });
-        Assert.CatchAsync<OperationCanceledException>(
+        await Assert.CatchAsync<OperationCanceledException>(
             () => core.WatchAsync(new(canceled: true)).FirstAsync().AsTask());
     }
 

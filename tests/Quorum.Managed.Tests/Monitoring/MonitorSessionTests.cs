@@ -247,7 +247,7 @@ public sealed class MonitorSessionTests
         TimeSpan look = TimeSpan.FromMilliseconds(10);
         Assert.That(_time.IsArmed(look, look));
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(step));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(step));
     }
 
     // The clock stands still, so the lease needs no counters. The first notification arrives during a question.

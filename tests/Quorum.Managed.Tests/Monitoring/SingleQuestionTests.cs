@@ -148,7 +148,7 @@ public sealed class SingleQuestionTests
         using Socket waiting = await Wait.ForAsync(daemon.AcceptAsync());
         await limit.CancelAsync();
 
-        Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(asking));
         Assert.That(blamed, Is.EqualTo(silent));
     }
 

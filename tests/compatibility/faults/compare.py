@@ -59,7 +59,7 @@ def compile_programs(former):
     if not project.exists() or project.read_text() != text:
         project.write_text(text)
     build(project, '-p:ImportDirectoryBuildProps=false', '-p:ImportDirectoryPackagesProps=false')
-    return folder / 'bin/Release/net10.0'
+    return folder / 'bin/Release/net11.0'
 
 
 class Release:

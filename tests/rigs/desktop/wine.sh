@@ -15,7 +15,7 @@ fi
 
 # As deep as any other output, because LaneTests finds tests/runner/lanes.txt from there.
 project=tests/Quorum.Managed.Desktop.Tests
-folder=$project/bin/Wine/net10.0
+folder=$project/bin/Wine/net11.0
 dotnet publish $project -r win-x64 --self-contained -o $folder --artifacts-path artifacts/wine -v quiet -nologo \
     -p:AsProgram=true -p:PublishReadyToRun=false -p:RunAnalyzers=false
 

@@ -21,11 +21,11 @@ DOTNET_BASES = r"""
     cd /root/base; ln -s /usr/share/dotnet/dotnet bin
     base() { docker import -c 'ENV APP_UID=1654 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 PATH=/bin' - "$1"; }
     tar -c . -C / usr/share/dotnet/{dotnet,host,shared/Microsoft.NETCore.App} |
-        base mcr.microsoft.com/dotnet/runtime:10.0
+        base mcr.microsoft.com/dotnet/runtime:11.0
     mkdir -p root/.nuget/NuGet
     echo '<configuration><packageSources><add key="nuget.org" value="/public" /></packageSources></configuration>' \
         >root/.nuget/NuGet/NuGet.Config
-    tar -c . -C /shared public -C / usr/share/dotnet | base mcr.microsoft.com/dotnet/sdk:10.0
+    tar -c . -C /shared public -C / usr/share/dotnet | base mcr.microsoft.com/dotnet/sdk:11.0
     """
 
 

@@ -12,12 +12,12 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
 {
     [TestCase(32u, 0xDEADBEEF, Description = "a chunk without the magic")]
     [TestCase(0xFFFFFFFF, RawRing.Committed, Description = "a chunk larger than the ring")]
-    public void Response_that_is_no_chunk_closes_the_connection(uint size, uint magic)
+    public async Task Response_that_is_no_chunk_closes_the_connection(uint size, uint magic)
     {
         Task<int> asking = Start(false, Long, out _);
         _ = Peer.ReadRequest();
         Peer.ResponseRing.Write(new byte[32], size, magic);
-        IpcClosedException e = Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking))!;
+        IpcClosedException e = (await Assert.ThrowsAsync<IpcClosedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Errno, Is.EqualTo(Errno.EBADMSG));
         Peer.WaitClosed();
     }
@@ -42,12 +42,12 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
     }
 
     [Test]
-    public void Dispose_during_a_request_counts_the_client_out_of_the_rings([Values] bool async)
+    public async Task Dispose_during_a_request_counts_the_client_out_of_the_rings([Values] bool async)
     {
         Task<int> asking = Start(async, Timeout.InfiniteTimeSpan, out _);
         _ = Peer.ReadRequest();
         Connection.Dispose();
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking));
         Peer.WaitClosed();
         Assert.That(Peer.ResponseRing.ReferenceCount, Is.EqualTo(1));
     }
@@ -71,7 +71,7 @@ public class RingRequestTests(WaitStrategy strategy) : RequestFixture(IpcConnect
                     return connection.Request(Ask, new byte[64], Long);
                 });
                 waiting!.Interrupt();
-                Assert.ThrowsAsync<ThreadInterruptedException>(() => Wait.ForAsync(interrupted));
+                await Assert.ThrowsAsync<ThreadInterruptedException>(() => Wait.ForAsync(interrupted));
             }
 
             Assert.That(awaited.IsCompleted, Is.False);

@@ -6,7 +6,7 @@ namespace Quorum.Managed.Ipc.Tests;
 public class UnannouncedEventTests : RawDaemonFixture
 {
     [Test]
-    public void An_event_whose_doorbell_never_rang_is_read([Values] bool request)
+    public async Task An_event_whose_doorbell_never_rang_is_read([Values] bool request)
     {
         (IpcConnection connection, RawPeer peer) = Connect();
         using (connection)
@@ -20,7 +20,7 @@ public class UnannouncedEventTests : RawDaemonFixture
                 Assert.Throws<IpcClosedException>(() => connection.Request(RawPeer.Request(0), new byte[64], Long));
             }
 
-            LastWordsTests.ExpectTwoAndTheEnd(connection);
+            await LastWordsTests.ExpectTwoAndTheEndAsync(connection);
         }
     }
 }

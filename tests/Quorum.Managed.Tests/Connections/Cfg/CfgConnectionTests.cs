@@ -54,13 +54,12 @@ public sealed class CfgConnectionTests() : ServiceFixture("cfg")
     [Test]
     public async Task Node_status_of_a_daemon_that_does_not_know_it_is_not_supported([Values] bool async)
     {
-        await UseAsync([[Status(0, 7)]], connection =>
+        await UseAsync([[Status(0, 7)]], async connection =>
         {
-            QuorumRefusedException error = Assert.CatchAsync<QuorumRefusedException>(async () =>
-                _ = async ? await connection.GetNodeStatusAsync(new(1)) : connection.GetNodeStatus(new(1)))!;
+            QuorumRefusedException error = (await Assert.CatchAsync<QuorumRefusedException>(async () =>
+                _ = async ? await connection.GetNodeStatusAsync(new(1)) : connection.GetNodeStatus(new(1))))!;
             Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
             Assert.That(error.Message, Does.Contain("3.1.1"));
-            return Task.CompletedTask;
         });
     }
 
@@ -111,8 +110,8 @@ public sealed class CfgConnectionTests() : ServiceFixture("cfg")
             {
                 connection.TrackStart();
                 Assert.That(connection.Dispatch(DispatchFlags.One), Is.EqualTo(1));
-                QuorumRefusedException overtaken = Assert.CatchAsync<QuorumRefusedException>(
-                    async () => await ReplyAsync(connection))!;
+                QuorumRefusedException overtaken = (await Assert.CatchAsync<QuorumRefusedException>(
+                    async () => await ReplyAsync(connection)))!;
                 Assert.That(overtaken.Error, Is.EqualTo(CorosyncError.Access));
                 Assert.That(connection.Dispatch(DispatchFlags.One), Is.EqualTo(1));
                 await ReplyAsync(connection);

@@ -119,10 +119,10 @@ public sealed class CmapConnectionTests : CmapFixture
             CmapMap.Statistics, async, static peer => Statistics(peer, []));
         using (connection)
         {
-            QuorumException error = Assert.CatchAsync<QuorumException>(async () =>
+            QuorumException error = (await Assert.CatchAsync<QuorumException>(async () =>
                 _ = async
                     ? (await connection.ListAsync().FirstAsync()).Key
-                    : await OwnThread.Run(() => connection.ListKeys().First().Name))!;
+                    : await OwnThread.Run(() => connection.ListKeys().First().Name)))!;
             Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
             Assert.That(error.Message, Does.Contain("3.1.4").And.Contain("set AllowUnsafeListing"));
             Assert.That(Daemon.HasClient, Is.False, "another connection");
@@ -143,10 +143,10 @@ public sealed class CmapConnectionTests : CmapFixture
     private async Task<QuorumException> CatchConnectAsync(bool async, Action<RawPeer> answer)
     {
         Task<RawPeer> served = Daemon.ServeAsync(answer);
-        QuorumException error = Assert.CatchAsync<QuorumException>(async () =>
+        QuorumException error = (await Assert.CatchAsync<QuorumException>(async () =>
             _ = async
                 ? await CmapConnection.ConnectAsync(Options(), CmapMap.Statistics)
-                : await OwnThread.Run(() => CmapConnection.Connect(Options(), CmapMap.Statistics)))!;
+                : await OwnThread.Run(() => CmapConnection.Connect(Options(), CmapMap.Statistics))))!;
         await served;
         return error;
     }

@@ -21,7 +21,7 @@ public sealed class GivenUpListingTests : CmapFixture
             using CancellationTokenSource stop = new();
             Task listing = connection.ListKeysAsync("a.", stop.Token).ToListAsync().AsTask();
             _ = AnswerUntilIteratorEnds(peer, late, stop.Cancel, listing);
-            Assert.CatchAsync<OperationCanceledException>(() => listing);
+            await Assert.CatchAsync<OperationCanceledException>(() => listing);
 
             Task<ulong?> next = connection.GetUInt64Async("a").AsTask();
             Assert.That(peer.ReadRequest()[0], Is.EqualTo(Get));
@@ -47,7 +47,8 @@ public sealed class GivenUpListingTests : CmapFixture
                     : OwnThread.Run(() => connection.ListKeys("a.").ToList());
                 await Wait.UntilAsync(() => listing.IsCompleted || peer.HasRequest, "the first request");
                 int requests = peer.HasRequest ? AnswerUntilIteratorEnds(peer, late, null, listing) : 0;
-                Assert.That(Assert.CatchAsync<QuorumException>(() => listing)!.Errno, Is.EqualTo(Ipc.Errno.ETIMEDOUT));
+                Assert.That((await Assert.CatchAsync<QuorumException>(
+                    () => listing))!.Errno, Is.EqualTo(Ipc.Errno.ETIMEDOUT));
                 return requests > late;
             }
         }

@@ -53,25 +53,23 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
             [Members()],
             [Status(CpgJoinRequest.ResponseId, (int)CorosyncError.Access)],
         ],
-        connection =>
+        async connection =>
         {
             QuorumException? error = blocks
                 ? Assert.Catch<QuorumException>(() => connection.Join("refused"))
-                : Assert.CatchAsync<QuorumException>(() => connection.JoinAsync("refused").AsTask());
+                : await Assert.CatchAsync<QuorumException>(() => connection.JoinAsync("refused").AsTask());
             Assert.That((error?.Error, connection.Self), Is.EqualTo((CorosyncError.Access, (CpgMember?)null)));
-            return Task.CompletedTask;
         });
 
     [Test]
     public async Task Leave_without_a_join_throws([Values] bool blocks) => await WithAnswersAsync(
         () => ConnectAsync(),
         [[Bytes(new CpgLocalGetResponse(CorosyncError.Ok, new NodeId(1)).WriteTo)]],
-        connection =>
+        async connection =>
         {
             _ = blocks
                 ? Assert.Throws<InvalidOperationException>(connection.Leave)
-                : Assert.ThrowsAsync<InvalidOperationException>(() => connection.LeaveAsync().AsTask());
-            return Task.CompletedTask;
+                : await Assert.ThrowsAsync<InvalidOperationException>(() => connection.LeaveAsync().AsTask());
         });
 
     // A connection that just closes while a ring is formed can end before its join, and the process stays a member.
@@ -213,7 +211,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         await Wait.UntilAsync(() => daemon.HasRequest, "the request for the second member");
 
         await stop.CancelAsync();
-        Assert.CatchAsync<OperationCanceledException>(() => listing.WaitAsync(Wait.Bound));
+        await Assert.CatchAsync<OperationCanceledException>(() => listing.WaitAsync(Wait.Bound));
 
         _ = daemon.ReadRequest();
         daemon.Respond(member);

@@ -41,7 +41,7 @@ public sealed class ModelCheckTests
         using RawDaemon cmap = new(_directory + "/cmap");
         Task<byte[]> asked = ServeCmap(cmap, Exists);
         Task<RawPeer> accepted = AcceptQuorum();
-        QuorumConnectException error = CatchConnect(async);
+        QuorumConnectException error = await CatchConnectAsync(async);
         RawPeer peer = await accepted;
         Assert.Multiple(() =>
         {
@@ -121,7 +121,7 @@ public sealed class ModelCheckTests
     public async Task Connect_v1_where_cmap_is_missing_is_refused_with_the_remedies([Values] bool async)
     {
         Task<RawPeer> accepted = AcceptQuorum();
-        QuorumConnectException error = CatchConnect(async);
+        QuorumConnectException error = await CatchConnectAsync(async);
         RawPeer peer = await accepted;
         Assert.Multiple(() =>
         {
@@ -139,7 +139,7 @@ public sealed class ModelCheckTests
         using RawDaemon cmap = new(_directory + "/cmap");
         Task<byte[]> asked = ServeCmap(cmap, answer);
         Task<RawPeer> accepted = AcceptQuorum();
-        QuorumConnectException error = CatchConnect(async: false);
+        QuorumConnectException error = await CatchConnectAsync(async: false);
         RawPeer peer = await accepted;
         await asked;
         Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
@@ -157,7 +157,7 @@ public sealed class ModelCheckTests
             peer.WaitClosed();
         });
         Task<RawPeer> accepted = AcceptQuorum();
-        QuorumConnectException error = CatchConnect(async: false);
+        QuorumConnectException error = await CatchConnectAsync(async: false);
         RawPeer peer = await accepted;
         await served;
         Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
@@ -174,7 +174,7 @@ public sealed class ModelCheckTests
             peer.Respond(new byte[3]);
         });
         Task<RawPeer> accepted = AcceptQuorum();
-        QuorumConnectException error = CatchConnect(async: false);
+        QuorumConnectException error = await CatchConnectAsync(async: false);
         await served;
         Assert.That(error.Error, Is.EqualTo(CorosyncError.NotSupported));
         Assert.That(error.Message, Does.Contain("not understood"));
@@ -183,7 +183,7 @@ public sealed class ModelCheckTests
 
     // Advice about cmap or about the model would send the user the wrong way.
     [Test]
-    public void Connect_v1_while_the_daemon_dies_is_transient_and_does_not_blame_the_model([Values] bool async)
+    public async Task Connect_v1_while_the_daemon_dies_is_transient_and_does_not_blame_the_model([Values] bool async)
     {
         using RawDaemon cmap = new(_directory + "/cmap");
         Task<QuorumConnection> connecting = ConnectAsync(QuorumModel.V1, async);
@@ -191,7 +191,8 @@ public sealed class ModelCheckTests
         RawPeer cmapPeer = cmap.Accept();
         quorumPeer.Die();
         cmapPeer.Die();
-        QuorumConnectException error = Assert.CatchAsync<QuorumConnectException>(() => Wait.ForAsync(connecting))!;
+        QuorumConnectException error =
+            (await Assert.CatchAsync<QuorumConnectException>(() => Wait.ForAsync(connecting)))!;
         Assert.That(error.IsTransient);
         Assert.That(error.Error, Is.Not.EqualTo(CorosyncError.NotSupported), error.Message);
     }
@@ -207,7 +208,7 @@ public sealed class ModelCheckTests
             string directory = Path.GetDirectoryName(await other.ReadLineAsync(Wait.Bound))!;
             File.CreateSymbolicLink(_directory + "/cmap", directory + "/cmap");
             Task<RawPeer> accepted = AcceptQuorum();
-            QuorumConnectException error = CatchConnect(async: false);
+            QuorumConnectException error = await CatchConnectAsync(async: false);
             Assert.That(error.IsTransient);
             Assert.That(error.Message, Does.Contain("replaced"));
             Assert.That((await accepted).RequestRing.WriteIndex, Is.Zero);
@@ -297,8 +298,8 @@ public sealed class ModelCheckTests
 
     private Task<RawPeer> AcceptQuorum() => _quorum.ServeAsync(static peer => peer.AcceptSharedMemory());
 
-    private QuorumConnectException CatchConnect(bool async) =>
-        Assert.CatchAsync<QuorumConnectException>(() => ConnectAsync(QuorumModel.V1, async))!;
+    private async Task<QuorumConnectException> CatchConnectAsync(bool async) =>
+        (await Assert.CatchAsync<QuorumConnectException>(() => ConnectAsync(QuorumModel.V1, async)))!;
 
     private async Task<QuorumConnection> ConnectAsync(
         QuorumModel model, bool async, bool assume = false, bool forget = true)

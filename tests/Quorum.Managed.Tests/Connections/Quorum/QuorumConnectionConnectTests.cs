@@ -52,12 +52,12 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     }
 
     [Test]
-    public void Connect_with_a_model_the_daemon_does_not_know_names_the_one_it_does(
+    public async Task Connect_with_a_model_the_daemon_does_not_know_names_the_one_it_does(
         [Values] bool async, [Values(0, 5)] int id)
     {
         byte[] response = RawPeer.Response(id, id == 0 ? 24 : 32, (int)CorosyncError.InvalidParam);
-        QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(
-            () => ConnectAsync(answer: Answering(response), async: async))!;
+        QuorumConnectException e = (await Assert.ThrowsAsync<QuorumConnectException>(
+            () => ConnectAsync(answer: Answering(response), async: async)))!;
         Assert.Multiple(() =>
         {
             Assert.That(e.Error, Is.EqualTo(CorosyncError.NotSupported));
@@ -71,21 +71,21 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     [TestCase("05000000 00000000 20000000 00000000 01000000 00000000", Description = "short")]
     [TestCase("05000000 00000000 21000000 00000000 01000000 00000000 01000000 00000000", Description = "a wrong size")]
     [TestCase("00000000 00000000 18000000 00000000 01000000 00000000", Description = "a refusal that says success")]
-    public void Connect_with_a_malformed_type_response_fails(string response)
+    public async Task Connect_with_a_malformed_type_response_fails(string response)
     {
         foreach (bool async in (bool[])[true, false])
         {
-            QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(
-                () => ConnectAsync(answer: Answering(Hex.Bytes(response)), async: async))!;
+            QuorumConnectException e = (await Assert.ThrowsAsync<QuorumConnectException>(
+                () => ConnectAsync(answer: Answering(Hex.Bytes(response)), async: async)))!;
             Assert.That(e.Errno, Is.EqualTo(Errno.EBADMSG));
             Assert.That(e.IsTransient, Is.False);
         }
     }
 
     [Test]
-    public void Connect_without_an_answer_times_out([Values] bool async, [Values] bool afterHandshake)
+    public async Task Connect_without_an_answer_times_out([Values] bool async, [Values] bool afterHandshake)
     {
-        QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(
+        QuorumConnectException e = (await Assert.ThrowsAsync<QuorumConnectException>(
             () => ConnectAsync(
                 Options with { ConnectTimeout = TimeSpan.FromMilliseconds(200) },
                 peer =>
@@ -95,7 +95,7 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
                         peer.AcceptSharedMemory();
                     }
                 },
-                async))!;
+                async)))!;
         Assert.Multiple(() =>
         {
             Assert.That(e.Error, Is.EqualTo(CorosyncError.TryAgain));
@@ -105,10 +105,10 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     }
 
     [Test]
-    public void Connect_that_is_refused_for_its_uid_says_how_to_allow_it([Values] bool async)
+    public async Task Connect_that_is_refused_for_its_uid_says_how_to_allow_it([Values] bool async)
     {
-        QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(
-            () => ConnectAsync(answer: peer => peer.Send(RawPeer.Refusal(-Errno.EACCES)), async: async))!;
+        QuorumConnectException e = (await Assert.ThrowsAsync<QuorumConnectException>(
+            () => ConnectAsync(answer: peer => peer.Send(RawPeer.Refusal(-Errno.EACCES)), async: async)))!;
         Assert.Multiple(() =>
         {
             Assert.That(e.Error, Is.EqualTo(CorosyncError.Access));
@@ -120,14 +120,15 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     }
 
     [Test]
-    public void Connect_without_a_listener_is_transient_and_says_what_to_check([Values] bool async)
+    public async Task Connect_without_a_listener_is_transient_and_says_what_to_check([Values] bool async)
     {
         QuorumConnectionOptions options = Options with
         {
             Endpoint = QuorumEndpoint.Abstract("quorum-test-without-listener"),
         };
         QuorumConnectException e = async
-            ? Assert.ThrowsAsync<QuorumConnectException>(async () => await QuorumConnection.ConnectAsync(options))!
+            ? (await Assert.ThrowsAsync<QuorumConnectException>(
+                async () => await QuorumConnection.ConnectAsync(options)))!
             : Assert.Throws<QuorumConnectException>(() => QuorumConnection.Connect(options))!;
         Assert.Multiple(() =>
         {
@@ -141,9 +142,9 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
     }
 
     [Test]
-    public void Connect_to_a_daemon_that_dies_is_transient([Values] bool async, [Values] bool afterHandshake)
+    public async Task Connect_to_a_daemon_that_dies_is_transient([Values] bool async, [Values] bool afterHandshake)
     {
-        QuorumConnectException e = Assert.ThrowsAsync<QuorumConnectException>(
+        QuorumConnectException e = (await Assert.ThrowsAsync<QuorumConnectException>(
             () => ConnectAsync(
                 answer: peer =>
                 {
@@ -154,7 +155,7 @@ public class QuorumConnectionConnectTests : QuorumConnectionFixture
 
                     peer.Die();
                 },
-                async: async))!;
+                async: async)))!;
         Assert.That(e.IsTransient, e.ToString());
     }
 

@@ -109,11 +109,11 @@ public class QuorumConnectionNotificationTests : QuorumConnectionFixture
     }
 
     [Test]
-    public void ReadNotificationsAsync_ends_when_the_connection_is_disposed_meanwhile()
+    public async Task ReadNotificationsAsync_ends_when_the_connection_is_disposed_meanwhile()
     {
         Task reading = ReadAsync(1);
         _connection.Dispose();
-        Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(reading));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(reading));
     }
 
     [Test]
@@ -124,7 +124,7 @@ public class QuorumConnectionNotificationTests : QuorumConnectionFixture
         _peer.Die();
         Assert.That(await ReadAsync(2), Has.Length.EqualTo(2));
         QuorumConnectionClosedException e =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1)))!;
         Assert.That(e.Error, Is.EqualTo(CorosyncError.Library));
         Assert.That(e.Stage, Is.EqualTo(IpcStage.Event));
         Assert.Throws<QuorumConnectionClosedException>(() => _connection.GetQuorate());
@@ -138,12 +138,12 @@ public class QuorumConnectionNotificationTests : QuorumConnectionFixture
         _peer.SendEvent(Quorum);
         Assert.That(await ReadAsync(1), Has.Length.EqualTo(1), "the event before the malformed one is given");
         QuorumConnectionClosedException first =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1)))!;
         Assert.That(first.Errno, Is.EqualTo(Errno.EBADMSG));
         Assert.That(first.Stage, Is.EqualTo(IpcStage.Event));
         _peer.WaitClosed();
         QuorumConnectionClosedException later =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => ReadAsync(1)))!;
         Assert.That(later.InnerException!.InnerException, Is.SameAs(first.InnerException), "the first reason is kept");
         Assert.Throws<QuorumConnectionClosedException>(() => _connection.GetQuorate());
     }

@@ -57,7 +57,7 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         Task asking = TrackStart(TrackFlags.Changes);
         _ = _peer.ReadRequest();
         _peer.Respond(RawPeer.Response(1, 24, (int)CorosyncError.Exist));
-        QuorumRefusedException e = Assert.ThrowsAsync<QuorumRefusedException>(() => Wait.ForAsync(asking))!;
+        QuorumRefusedException e = (await Assert.ThrowsAsync<QuorumRefusedException>(() => Wait.ForAsync(asking)))!;
         Assert.Multiple(() =>
         {
             Assert.That(e.Error, Is.EqualTo(CorosyncError.Exist));
@@ -75,7 +75,7 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         Task<bool> asking = GetQuorateAsync(_connection, async);
         _ = _peer.ReadRequest();
         _peer.Respond(RawPeer.Response(0, size, (int)CorosyncError.InvalidParam));
-        QuorumRefusedException e = Assert.ThrowsAsync<QuorumRefusedException>(() => Wait.ForAsync(asking))!;
+        QuorumRefusedException e = (await Assert.ThrowsAsync<QuorumRefusedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.Error, Is.EqualTo(CorosyncError.InvalidParam));
         await AssertUsable();
     }
@@ -88,24 +88,24 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
     [TestCase("00000000 00000000 ffffff7f 00000000 01000000 00000000 01000000 00000000", Description = "a wrong size")]
     [TestCase("00000000 00000000", Description = "half a header")]
     [TestCase("", Description = "nothing")]
-    public void GetQuorate_with_a_malformed_response_closes_the_connection_for_good(string response)
+    public async Task GetQuorate_with_a_malformed_response_closes_the_connection_for_good(string response)
     {
         Task<bool> asking = GetQuorateAsync(_connection, async);
         _ = _peer.ReadRequest();
         _peer.Respond(Hex.Bytes(response));
-        AssertClosedForGood(asking);
+        await AssertClosedForGoodAsync(asking);
     }
 
     [TestCase("02000000 00000000 18000000 00000000 01000000 00000000", Description = "the answer to trackstop")]
     [TestCase("00000000 00000000 18000000 00000000 01000000 00000000", Description = "a refusal that says success")]
     [TestCase("01000000 00000000 17000000 00000000 01000000 00000000", Description = "a wrong size")]
     [TestCase("01000000 00000000 18000000 00000000", Description = "short")]
-    public void TrackStart_with_a_malformed_response_closes_the_connection_for_good(string response)
+    public async Task TrackStart_with_a_malformed_response_closes_the_connection_for_good(string response)
     {
         Task asking = TrackStart(TrackFlags.Changes);
         _ = _peer.ReadRequest();
         _peer.Respond(Hex.Bytes(response));
-        AssertClosedForGood(asking);
+        await AssertClosedForGoodAsync(asking);
     }
 
     [Test]
@@ -131,45 +131,47 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
     }
 
     [Test]
-    public void Call_in_progress_when_the_daemon_dies_throws_at_once_and_so_do_later_ones()
+    public async Task Call_in_progress_when_the_daemon_dies_throws_at_once_and_so_do_later_ones()
     {
         Task<bool> asking = GetQuorateAsync(_connection, async);
         _ = _peer.ReadRequest();
         _peer.Die();
         QuorumConnectionClosedException first =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(asking))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(first.Error, Is.EqualTo(CorosyncError.Library));
         Assert.That(first.Errno, Is.EqualTo(Errno.ENOTCONN));
         QuorumConnectionClosedException later =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(TrackStop()))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(TrackStop())))!;
         Assert.That(later.InnerException!.InnerException, Is.SameAs(first.InnerException), "the first reason is kept");
     }
 
     [Test]
-    public void Use_after_Dispose_throws_ObjectDisposedException()
+    public async Task Use_after_Dispose_throws_ObjectDisposedException()
     {
         _connection.Dispose();
         _connection.Dispose();
-        Assert.Multiple(() =>
+        using (Assert.EnterMultipleScope())
         {
             Assert.That(
-                Assert.ThrowsAsync<ObjectDisposedException>(() => GetQuorateAsync(_connection, async))!.ObjectName,
+                (await Assert.ThrowsAsync<ObjectDisposedException>(
+                    () => GetQuorateAsync(_connection, async)))!.ObjectName,
                 Is.EqualTo("Quorum.Managed.QuorumConnection"));
-            Assert.ThrowsAsync<ObjectDisposedException>(() => TrackStart(TrackFlags.Current));
-            Assert.ThrowsAsync<ObjectDisposedException>(TrackStop);
-            Assert.ThrowsAsync<ObjectDisposedException>(
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => TrackStart(TrackFlags.Current));
+            await Assert.ThrowsAsync<ObjectDisposedException>(TrackStop);
+            await Assert.ThrowsAsync<ObjectDisposedException>(
                 async () => await _connection.ReadNotificationsAsync().GetAsyncEnumerator().MoveNextAsync());
-        });
+        }
+
         _peer.WaitClosed();
     }
 
     [Test]
-    public void DisposeAsync_ends_a_call_in_progress()
+    public async Task DisposeAsync_ends_a_call_in_progress()
     {
         Task<bool> asking = GetQuorateAsync(_connection, async);
         _ = _peer.ReadRequest();
         Assert.That(_connection.DisposeAsync().AsTask().IsCompletedSuccessfully);
-        ObjectDisposedException e = Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking))!;
+        ObjectDisposedException e = (await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(e.ObjectName, Is.EqualTo("Quorum.Managed.QuorumConnection"));
     }
 
@@ -201,7 +203,7 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         CloseConnection();
         (_connection, _peer) = await ConnectAsync(Options with { RequestTimeout = limit });
         Task<bool> asking = GetQuorateAsync(_connection, async);
-        return (Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(asking))!, limit);
+        return ((await Assert.ThrowsAsync<QuorumException>(() => Wait.ForAsync(asking)))!, limit);
     }
 
     private void AnswerNoUntilTheEnd()
@@ -245,15 +247,15 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
         Assert.That(await Wait.ForAsync(asking));
     }
 
-    private void AssertClosedForGood(Task asking)
+    private async Task AssertClosedForGoodAsync(Task asking)
     {
         QuorumConnectionClosedException first =
-            Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(asking))!;
+            (await Assert.ThrowsAsync<QuorumConnectionClosedException>(() => Wait.ForAsync(asking)))!;
         Assert.That(first.Errno, Is.EqualTo(Errno.EBADMSG));
         Assert.That(first.InnerException!.InnerException, Is.InstanceOf<WireFormatException>());
         _peer.WaitClosed();
-        QuorumConnectionClosedException later = Assert.ThrowsAsync<QuorumConnectionClosedException>(
-            () => Wait.ForAsync(GetQuorateAsync(_connection, async)))!;
+        QuorumConnectionClosedException later = (await Assert.ThrowsAsync<QuorumConnectionClosedException>(
+            () => Wait.ForAsync(GetQuorateAsync(_connection, async))))!;
         Assert.That(later.InnerException!.InnerException, Is.SameAs(first.InnerException), "the first reason is kept");
     }
 

@@ -27,13 +27,13 @@ public sealed class VoteQuorumConnectionTests() : ServiceFixture("votequorum")
 
     // corosync without a quorum provider refuses as if it did not run.
     [Test]
-    public void Nobody_who_listens_may_be_a_corosync_without_votequorum([Values] bool async)
+    public async Task Nobody_who_listens_may_be_a_corosync_without_votequorum([Values] bool async)
     {
         VoteQuorumConnectionOptions options =
             new() { Endpoint = QuorumEndpoint.Abstract($"quorum-test-{Guid.NewGuid():N}") };
-        QuorumConnectException error = Assert.CatchAsync<QuorumConnectException>(async () =>
+        QuorumConnectException error = (await Assert.CatchAsync<QuorumConnectException>(async () =>
             (async ? await VoteQuorumConnection.ConnectAsync(options) : VoteQuorumConnection.Connect(options))
-                .Dispose())!;
+                .Dispose()))!;
         Assert.That(error.Message, Does.StartWith("Nobody listens").And.EndsWith(
             "If corosync runs, it has no votequorum: that needs provider: corosync_votequorum in the section "
             + "quorum of corosync.conf."));
@@ -76,8 +76,8 @@ public sealed class VoteQuorumConnectionTests() : ServiceFixture("votequorum")
         await UseAsync([[garbage], [Status(0, 6)]], async connection =>
         {
             Assert.That(async ? await connection.GetInfoAsync() : connection.GetInfo(), Is.Null);
-            QuorumRefusedException error = Assert.CatchAsync<QuorumRefusedException>(async () =>
-                _ = async ? await connection.GetInfoAsync() : connection.GetInfo())!;
+            QuorumRefusedException error = (await Assert.CatchAsync<QuorumRefusedException>(async () =>
+                _ = async ? await connection.GetInfoAsync() : connection.GetInfo()))!;
             Assert.That(error.Error, Is.EqualTo(CorosyncError.TryAgain));
             Assert.That(error.IsTransient);
         });
@@ -104,10 +104,11 @@ public sealed class VoteQuorumConnectionTests() : ServiceFixture("votequorum")
             async connection =>
             {
                 await Start(connection);
-                QuorumRefusedException error = Assert.CatchAsync<QuorumRefusedException>(() => Start(connection))!;
+                QuorumRefusedException error =
+                    (await Assert.CatchAsync<QuorumRefusedException>(() => Start(connection)))!;
                 Assert.That(error.Error, Is.EqualTo(CorosyncError.Exist));
                 await Stop(connection);
-                error = Assert.CatchAsync<QuorumRefusedException>(() => Stop(connection))!;
+                error = (await Assert.CatchAsync<QuorumRefusedException>(() => Stop(connection)))!;
                 Assert.That(error.Error, Is.EqualTo(CorosyncError.NotExist));
                 Assert.That(error.Message, Does.Contain("does not track"));
             });

@@ -192,14 +192,14 @@ public sealed class ElectionMemoryTests
 
     // Whoever comes second finds no file, and cannot create it either.
     [Test]
-    public void Processes_that_start_at_the_same_time_share_the_file()
+    public async Task Processes_that_start_at_the_same_time_share_the_file()
     {
         const int rounds = 500;
         using Barrier start = new(2);
         for (int i = 0; i < rounds; i++)
         {
             string name = $"billing{i}";
-            Assert.DoesNotThrowAsync(() => Wait.ForAsync(Task.WhenAll(Task.Run(Open), Task.Run(Open))));
+            await Assert.DoesNotThrowAsync(() => Wait.ForAsync(Task.WhenAll(Task.Run(Open), Task.Run(Open))));
 
             void Open()
             {
