@@ -186,6 +186,30 @@ public sealed class LinuxPackageTests
             output);
     }
 
+    // The program would abort at its next start, long after the upgrade. An emulator shows its host's processor.
+    [Test]
+    public async Task Packages_refuse_a_processor_on_which_they_cannot_run([Values("deb", "rpm")] string format)
+    {
+        const string Processors =
+            """
+            touch "$1/cpuinfo"
+            mount --bind "$1/cpuinfo" "$root/proc/cpuinfo"
+            for line in 'flags : sse2 pni cx16' 'flags : ssse3 sse4_1 sse4_2 popcnt' 'Features : fp asimd'; do
+                echo "$line" >"$1/cpuinfo"
+                install || :
+                echo "files: $(ls "$root"/usr/bin/quorum{,-gateway} "$root"/usr/lib/quorum-managed/*.5 2>&- | wc -l)"
+                remove quorum-managed quorum-gateway quorum-managed-libquorum || :
+            done
+            """;
+        bool isX64 = RuntimeInformation.RuntimeIdentifier == "linux-x64";
+        string output = await OnNodeAsync(await StandInsAsync(), format, Processors);
+        Assert.That(
+            output.Split('\n').Where(static line => line.StartsWith("files: ", StringComparison.Ordinal)),
+            Is.EqualTo((string[])[isX64 ? "files: 0" : "files: 3", "files: 3", "files: 3"]),
+            output);
+        Assert.That(output.Contains("x86-64-v2", StringComparison.Ordinal), Is.EqualTo(isX64), output);
+    }
+
     [Test]
     public async Task Needrestart_leaves_our_programs_alone_and_no_others() => Assert.That(
         await OnNodeAsync(await StandInsAsync(), "deb", Restarts),
@@ -199,9 +223,9 @@ public sealed class LinuxPackageTests
         string deb = Directory.GetFiles(packages, "quorum-managed-libquorum*.deb").Single();
         string rpm = Directory.GetFiles(packages, "quorum-managed-libquorum*.rpm").Single();
         Assert.That(
-            await RunAsync("bash", "-c", $"dpkg-deb --ctrl-tarfile {deb} | tar t"),
+            await RunAsync("bash", "-c", $"dpkg-deb --ctrl-tarfile {deb} | tar t --exclude=preinst"),
             Is.EqualTo("./\n./conffiles\n./control\n./md5sums\n"),
-            "no shlibs, no trigger of ldconfig, no script");
+            "no shlibs, no trigger of ldconfig, and no script but the check of the processor");
         Assert.That(await RunAsync("dpkg-deb", "--field", deb), Does.Not.Match("Provides|Replaces"));
         string provides = await RunAsync("rpm", "-qp", "--provides", "--scripts", rpm);
         // The package itself requires config().
