@@ -67,7 +67,7 @@ public sealed class PackageWorkerTests
             --storage-driver vfs --runtime runc --log-level=fatal)
         tar -C "$0/out" -c "${0##*/}" | "${podman[@]}" import - worker >/dev/null
         exec "${podman[@]}" run --pull=never --ulimit "nofile=$(ulimit -Hn)" \
-            --ulimit "nproc=$(cat /proc/sys/kernel/pid_max)" --rm -i --network=host -v /dev/shm:/dev/shm \
+            --ulimit "nproc=$(cat /proc/sys/kernel/pid_max)" --rm -i --init --network=host -v /dev/shm:/dev/shm \
             -e DOTNET_hostBuilder__reloadConfigOnChange=false worker "/${0##*/}" StopHost
         """;
 
@@ -108,7 +108,7 @@ public sealed class PackageWorkerTests
     [Category("Corosync"), Category(Lane.Rare)]
     public async Task Statically_linked_worker_follows_corosync_in_an_empty_image()
     {
-        Require("clang", "ld.lld", "podman", "runc");
+        Require("clang", "ld.lld", "podman", "runc", "catatonit");
         Corosync.Require(Assert.Ignore, Assert.Fail);
         string library = await PackageFeed.WriteProjectAsync("Between", program: null, Ours);
         string project = await PackageFeed.WriteProjectAsync(
@@ -119,14 +119,14 @@ public sealed class PackageWorkerTests
         await using NodeProcess image = cluster.Node(1).Start("bash", "-c", EmptyImage, project);
         await ReadAsync(image, "at work");
         await cluster.PartitionAsync("1", "2");
-        Assert.That((await image.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(1), "the work outlives its quorum");
+        Assert.That((await image.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(Aborted), "the work is overdue");
     }
 
     [Test]
     [Category("Corosync"), Category(Lane.Rare)]
     public async Task Poll_loop_of_the_manual_follows_corosync_in_an_empty_image()
     {
-        Require("clang", "ld.lld", "podman", "runc");
+        Require("clang", "ld.lld", "podman", "runc", "catatonit");
         Corosync.Require(Assert.Ignore, Assert.Fail);
         string loop = Path.Combine(Repository.Root, "tests/Quorum.Managed.Hosting.Tests/Pages/PollLoop.cs");
         string project = await PackageFeed.WriteProjectAsync(

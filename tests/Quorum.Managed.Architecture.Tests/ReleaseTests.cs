@@ -245,7 +245,6 @@ public sealed class ReleaseTests
         string path = await StandInAsync(
             "dotnet",
             $"""
-            echo 10.0.99
             [ $1 = pack ] || exit 0
             while [ "$1" != -o ]; do shift; done
             cp '{Release}'/*.nupkg "$2" && mkdir -p '{target}/other'
