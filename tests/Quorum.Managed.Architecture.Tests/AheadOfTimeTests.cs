@@ -95,10 +95,8 @@ public sealed class AheadOfTimeTests
     public async Task Tool_names_a_package_for_each_platform()
     {
         string packages = Path.Combine(_folder, "names");
-        await CompileAsync(
-            "pack", "src/Quorum.Managed.Cli", packages,
-            "-p:PlatformPackages=linux-x64+linux-arm64", "-p:NoBuild=true");
-        using ZipArchive package = ZipFile.OpenRead(Directory.GetFiles(packages, "*.nupkg").Single());
+        await CompileAsync("pack", "src/Quorum.Managed.Cli", packages, "-p:PlatformPackages=linux-x64+linux-arm64");
+        using ZipArchive package = ZipFile.OpenRead($"{packages}/Quorum.Managed.Cli.{Build.Version}.nupkg");
         ZipArchiveEntry settings = package.Entries.Single(static entry => entry.Name == "DotnetToolSettings.xml");
         await using Stream content = await settings.OpenAsync();
         XDocument names = await XDocument.LoadAsync(content, LoadOptions.None, CancellationToken.None);
