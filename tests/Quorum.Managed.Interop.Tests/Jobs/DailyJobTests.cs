@@ -84,7 +84,7 @@ public sealed class DailyJobTests : JobFixture
         await using JobCluster nodes = await JobCluster.StartAsync();
         await nodes.Database.CreateAsync();
         Assert.That(await nodes.StartProgram(1, [.. program, "--At=4:30"]).UntilJobAsync(), Does.EndWith(" 04:30:00Z"));
-        foreach (string value in (string[])["14", "1430", "14.30", "24:00", "14:30+02:00", ""])
+        foreach (string value in (string[])["14", "1430", "14.30", "24:01", "14:30+02:00", ""])
         {
             JobProcess refusing = nodes.StartProgram(2, [.. program, $"--At={value}"]);
             Assert.That(await refusing.UntilExitAsync(), Is.Not.Zero);

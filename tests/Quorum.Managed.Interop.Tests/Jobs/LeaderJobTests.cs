@@ -66,7 +66,8 @@ public sealed class LeaderJobTests : JobFixture
         await nodes.HealAsync();
         if (!isUnderExec)
         {
-            Assert.That(await first.UntilExitAsync(), Is.EqualTo(1), "systemd would start it again");
+            // The host throws, which aborts the process, unless ExitDelay has passed before.
+            Assert.That(await first.UntilExitAsync(), Is.AnyOf(134, 1), "systemd would start it again");
             first = nodes.StartProgram(1, command);
         }
 
