@@ -2,7 +2,9 @@
 // .NET's programs for musl run on a root directory that has Debian's musl and Debian's libstdc++. See
 // tests/rigs/versions/make-musl-root.sh.
 #include <locale.h>
+#include <pthread.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <sys/random.h>
 #include <time.h>
 
@@ -19,10 +21,39 @@ int __cpu_indicator_init(void)
     return 0;
 }
 
-// Destructors of thread-local objects are not run: the process ends soon.
+// By the destructors of thread-local objects, .NET learns that a thread has ended.
+struct destruction
+{
+    void (*destructor)(void *);
+    void *object;
+    struct destruction *earlier;
+};
+
+static pthread_key_t destructions;
+
+static void destroy(void *newest)
+{
+    for (struct destruction *one = newest, *earlier; one; one = earlier)
+    {
+        one->destructor(one->object);
+        earlier = one->earlier;
+        free(one);
+    }
+}
+
+static void create_key(void)
+{
+    pthread_key_create(&destructions, destroy);
+}
+
 int __cxa_thread_atexit_impl(void (*destructor)(void *), void *object, void *module)
 {
-    return 0;
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, create_key);
+    struct destruction *one = malloc(sizeof *one);
+    if (!one) return -1;
+    *one = (struct destruction){destructor, object, pthread_getspecific(destructions)};
+    return pthread_setspecific(destructions, one);
 }
 
 // Not found: libgcc then asks dl_iterate_phdr.
