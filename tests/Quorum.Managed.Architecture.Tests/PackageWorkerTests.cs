@@ -119,7 +119,8 @@ public sealed class PackageWorkerTests
         await using NodeProcess image = cluster.Node(1).Start("bash", "-c", EmptyImage, project);
         await ReadAsync(image, "at work");
         await cluster.PartitionAsync("1", "2");
-        Assert.That((await image.WaitAsync(Wait.Bound)).ExitCode, Is.AnyOf(Aborted, 1), "the work is overdue");
+        CommandResult end = await image.WaitAsync(Wait.Bound);
+        Assert.That(end.FitsOverdueWork(), end.ToString());
     }
 
     [Test]

@@ -80,8 +80,7 @@ public sealed class SampleTests
         Assert.That((await worker.WaitAsync(Patience)).ExitCode, Is.Zero);
     }
 
-    // systemd's Restart=on-failure goes by the exit code. The host throws, which aborts the process, unless ExitDelay
-    // has passed before.
+    // systemd's Restart=on-failure goes by the exit code.
     [Test]
     public async Task Worker_sample_that_is_stopped_for_safety_ends_with_an_error()
     {
@@ -103,7 +102,8 @@ public sealed class SampleTests
                 "--Grace=00:00:00.2");
             await worker.ReadUntilAsync(line => line.Contains("Owner starts", StringComparison.Ordinal), Patience);
             simulator.Cluster.Partition([1], [2, 3]);
-            Assert.That((await worker.WaitAsync(Patience)).ExitCode, Is.AnyOf(134, 1));
+            CommandResult end = await worker.WaitAsync(Patience);
+            Assert.That(end.FitsOverdueWork(), end.ToString());
         }
         finally
         {

@@ -66,8 +66,8 @@ public sealed class LeaderJobTests : JobFixture
         await nodes.HealAsync();
         if (!isUnderExec)
         {
-            // The host throws, which aborts the process, unless ExitDelay has passed before.
-            Assert.That(await first.UntilExitAsync(), Is.AnyOf(134, 1), "systemd would start it again");
+            CommandResult end = new(await first.UntilExitAsync(), "", first.Error);
+            Assert.That(end.FitsOverdueWork(), $"systemd would start it again: {end}");
             first = nodes.StartProgram(1, command);
         }
 
