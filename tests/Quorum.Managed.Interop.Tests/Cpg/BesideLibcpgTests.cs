@@ -59,11 +59,14 @@ public sealed class BesideLibcpgTests(ClusterIpc ipc, bool simulated) : Corosync
         // In fragments. Messages of others may come between them.
         _nodes[1].Native.Send(new byte[3_000_000]);
         _nodes[2].Managed.Send("end"u8);
-        WaitMessage(All, "end");
-        WaitAll(All, static member => member.After("begin").Contains(": 3000000 bytes ", StringComparison.Ordinal), "3 MB");
+
+        // Only the messages of one sender keep their order, so "end" need not come last.
+        int lines = 1 + (6 * Sizes.Length) + 2;
+        WaitAll(All, member => member.After("begin").Split('\n').Length >= lines, "all messages");
         string[] told = [.. All.Select(static member => member.After("begin"))];
         Assert.That(told, Is.All.EqualTo(told[0]));
-        Assert.That(told[0].Split('\n'), Has.Length.EqualTo(1 + (6 * Sizes.Length) + 2), told[0]);
+        Assert.That(told[0].Split('\n'), Has.Length.EqualTo(lines), told[0]);
+        Assert.That(told[0], Does.Contain(": 3000000 bytes ").And.Contain(": end"));
     }
 
     [Test]
