@@ -7,7 +7,7 @@ import sys
 from xml.etree import ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FORMER = 'ad276911'  # 0.9.9, the previous release
+FORMER = '7d6d0ece'  # 0.10.0, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
