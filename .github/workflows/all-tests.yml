@@ -16,10 +16,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
         env:
@@ -32,7 +32,7 @@ jobs:
           sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" QUORUM_CHECKS=1 "QUORUM_SEED=$((RANDOM << 15 | RANDOM))"
           bash tests/run.sh ${{ matrix.suite }}
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: tests-${{ matrix.suite }}
           path: |

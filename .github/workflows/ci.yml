@@ -15,10 +15,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
         env:
@@ -28,7 +28,7 @@ jobs:
       # Tests on real clusters need root. The .NET SDK is where setup-dotnet has put it.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: tests-${{ matrix.runner }}
           path: artifacts/tests
@@ -40,8 +40,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
       - run: dotnet test tests/Quorum.Managed.Desktop.Tests

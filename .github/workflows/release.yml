@@ -14,10 +14,10 @@ jobs:
       id-token: write # attestations and trusted publishing
       attestations: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
         env:
@@ -26,7 +26,7 @@ jobs:
       - run: sudo apt-get update
       - run: sudo apt-get install -y clang lld rpm libquorum-dev gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - run: deploy/release.sh "${GITHUB_REF_NAME#v}" artifacts/release
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest@v4
         with:
           subject-checksums: artifacts/release/SHA256SUMS
       - run: deploy/attach.sh "$GITHUB_REF_NAME" artifacts/release artifacts/published

@@ -40,8 +40,8 @@ static string? Refusal(CommandLineOptions options) => options switch
         "--disasm and its options do not work with jobs in this process. "
         + "Start it with 'dotnet run -e DOTNET_JitDisasm=METHOD', which prints that method's machine code.",
     _ when options.Runtimes.Any() || options.CoreRunPaths.Count > 0
-        || options is { CliPath: not null } or { ClrVersion: not null } or { Platform: not null } =>
-        "--runtimes, --coreRun, --cli, --clrVersion and --platform do not change jobs in this process. "
+        || options is { CliPath: not null } or { Platform: not null } =>
+        "--runtimes, --coreRun, --cli and --platform do not change jobs in this process. "
         + "Start it with the runtime that you want to measure.",
     _ => null,
 };

@@ -250,7 +250,6 @@ public sealed class SampleCopyTests
     [TestCase("--runtimes net8.0", "--runtimes")]
     [TestCase("--coreRun /bin/true", "--coreRun")]
     [TestCase("--cli /bin/true", "--cli")]
-    [TestCase("--clrVersion 4", "--clrVersion")]
     [TestCase("--platform Arm64", "--platform")]
     public async Task Harness_refuses_an_option_that_needs_another_process(string options, string named)
     {

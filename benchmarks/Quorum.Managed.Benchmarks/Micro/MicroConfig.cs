@@ -18,7 +18,7 @@ internal sealed class MicroConfig : ManualConfig
     public MicroConfig(bool dry)
     {
         Job job = dry ? Job.Dry : Job.Default.WithWarmupCount(3).WithIterationCount(12);
-        AddJob(job.WithToolchain(InProcessEmitToolchain.Instance));
+        AddJob(job.WithToolchain(InProcessEmitToolchain.Default));
         AddDiagnoser(MemoryDiagnoser.Default);
         AddColumnProvider(DefaultColumnProviders.Instance);
         AddLogger(dry ? NullLogger.Instance : ConsoleLogger.Default);

@@ -12,7 +12,7 @@ internal sealed class RecipeBuilds : IDisposable
 {
     // The template's package, and the only other one that Quorum.Managed.Hosting brings. ASP.NET Core has both.
     private static readonly (string Name, string Version)[] WorkerPackages =
-        [("Microsoft.Extensions.Hosting", "11.0.0"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "11.0.0")];
+        [("Microsoft.Extensions.Hosting", "11.0.1"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "11.0.1")];
 
     private static readonly string Sources = Path.Combine(Repository.Root, "tests/recipes");
 
