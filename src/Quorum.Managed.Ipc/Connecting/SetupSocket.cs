@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -83,6 +84,7 @@ internal sealed class SetupSocket : IDisposable
 
     // Moves what has arrived of the daemon's answer into the pipe. Returns false if nothing has arrived. The pipe
     // has no limit, so its flush ends at once.
+    [SuppressMessage("Reliability", "CA2012", Justification = "The flush has ended, and holds nothing.")]
     public bool TryReceiveAnswer(PipeWriter answer, int missing)
     {
         int length = SocketCalls.ReceiveStream(Handle, answer.GetSpan(missing)[..missing], peek: false);
@@ -95,7 +97,7 @@ internal sealed class SetupSocket : IDisposable
                 + "bytes of its answer."),
             _ => throw new SocketException(-length),
         });
-        _ = answer.FlushAsync().AsTask();
+        _ = answer.FlushAsync();
         return length > 0;
     }
 

@@ -259,15 +259,7 @@ public abstract class CorosyncConnection : IDisposable, IAsyncDisposable
     {
         try
         {
-            if (mode.IsBlocking)
-            {
-                Ipc.Requests.Run(request);
-            }
-            else
-            {
-                Ipc.Requests.Start(request);
-                await new ValueTask(request, request.Version).ConfigureAwait(false);
-            }
+            await Ipc.RunAsync(request, mode).ConfigureAwait(false);
         }
         catch (IpcException e)
         {

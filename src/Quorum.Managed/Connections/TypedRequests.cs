@@ -34,26 +34,33 @@ internal static class TypedRequests
     public static async ValueTask<TResponse> ExchangeAsync<TRequest, TResponse>(
         this IpcConnection ipc, TRequest request, Deadline deadline, TimeSpan timeout, CallMode mode)
         where TRequest : IWireRequest<TResponse>
+        where TResponse : IWireResponse<TResponse> => ipc.Read<TRequest, TResponse>(
+            await ipc.SendAsync<TRequest, TResponse>(request, deadline, timeout, mode).ConfigureAwait(false));
+
+    // ExchangeAsync without the last step: returns the answer's bytes, for Read. A connect uses it, because .NET
+    // compiles a dozen methods when a process first awaits a task of a new struct.
+    public static ValueTask<byte[]> SendAsync<TRequest, TResponse>(
+        this IpcConnection ipc, TRequest request, Deadline deadline, TimeSpan timeout, CallMode mode)
+        where TRequest : IWireRequest<TResponse>
         where TResponse : IWireResponse<TResponse>
     {
-        if (mode.IsBlocking)
-        {
-            return ipc.Exchange<TRequest, TResponse>(request, deadline, timeout);
-        }
-
         Exchange exchange = RequestPool<Exchange>.Get();
         exchange.Write<TRequest, TResponse>(
             request, new RequestLimits(deadline, timeout, ipc.Address, mode.CancellationToken));
-        ipc.Requests.Start(exchange);
-        try
+        return TakeAnswerAsync(ipc, exchange, mode);
+    }
+
+    // Runs a request whose limits are set.
+    public static ValueTask RunAsync(this IpcConnection ipc, PendingRequest request, CallMode mode)
+    {
+        if (mode.IsBlocking)
         {
-            await new ValueTask(exchange, exchange.Version).ConfigureAwait(false);
-            return ipc.Read<TRequest, TResponse>(exchange.Answer.Span);
+            ipc.Requests.Run(request);
+            return ValueTask.CompletedTask;
         }
-        finally
-        {
-            RequestPool<Exchange>.Return(exchange);
-        }
+
+        ipc.Requests.Start(request);
+        return new ValueTask(request, request.Version);
     }
 
     public static void Write<TRequest, TResponse>(this Exchange exchange, TRequest request, in RequestLimits limits)
@@ -73,6 +80,19 @@ internal static class TypedRequests
         catch (WireFormatException e)
         {
             throw ipc.Abort(IpcStage.Request, e);
+        }
+    }
+
+    private static async ValueTask<byte[]> TakeAnswerAsync(IpcConnection ipc, Exchange exchange, CallMode mode)
+    {
+        try
+        {
+            await ipc.RunAsync(exchange, mode).ConfigureAwait(false);
+            return exchange.Answer.ToArray();
+        }
+        finally
+        {
+            RequestPool<Exchange>.Return(exchange);
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed class CfgConnection : CorosyncConnection
     private readonly CfgConnectionOptions _options;
     private readonly ShutdownQuestions _questions;
     private readonly Tracking<CfgTrackStartRequest, CfgTrackStopRequest> _tracking;
-    private DaemonVersion _version;
+    private DaemonVersion _version = new(IsCorosync2: null);
 
     private CfgConnection(IpcConnection ipc, CfgConnectionOptions options)
         : base(ipc, options, WireLimits.LargestCfgEventSize)

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Globalization;
+using System.Text;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cmap;
@@ -11,8 +11,8 @@ namespace Quorum.Managed;
 // process. Without an answer, the daemon is treated as a 2.x. docs/compatibility.md, "corosync 2.x".
 internal static class OldDaemonProbe
 {
-    // The daemons that were already checked, by process id: when the process started, and whether it is a 2.x.
-    private static readonly ConcurrentDictionary<int, (ulong Started, bool IsCorosync2)> Known = new();
+    // The daemons that were already checked, by the result of Identify.
+    private static readonly ConcurrentDictionary<string, DaemonVersion> Known = new(StringComparer.Ordinal);
 
     // Whether the daemon may be asked for model V1. Part of a connect that has this deadline. Throws if V1 is not
     // possible, unless the options allow V0.
@@ -45,11 +45,10 @@ internal static class OldDaemonProbe
             return DaemonVersion.Corosync3;
         }
 
-        int process = connection.Peer.ProcessId;
-        ulong? started = process > 0 ? StartOf(process) : null;
-        if (Known.TryGetValue(process, out (ulong Started, bool IsCorosync2) found) && started == found.Started)
+        string? process = Identify(connection.Peer.ProcessId);
+        if (process is not null && Known.TryGetValue(process, out DaemonVersion? known))
         {
-            return new DaemonVersion(found.IsCorosync2);
+            return known;
         }
 
         // Look for cmap only next to the address at which this daemon was found.
@@ -62,11 +61,11 @@ internal static class OldDaemonProbe
         {
             using IpcConnection probe = await TypedRequests
                 .ConnectAsync(cmap, WireLimits.CmapServiceName, deadline, mode).ConfigureAwait(false);
-            OldDaemonProbeResponse answer = await probe
-                .ExchangeAsync<OldDaemonProbeRequest, OldDaemonProbeResponse>(
+            OldDaemonProbeResponse answer = probe.Read<OldDaemonProbeRequest, OldDaemonProbeResponse>(await probe
+                .SendAsync<OldDaemonProbeRequest, OldDaemonProbeResponse>(
                     default, deadline, options.ConnectTimeout, mode)
-                .ConfigureAwait(false);
-            return Conclude(connection, probe, started, answer);
+                .ConfigureAwait(false));
+            return Conclude(connection, probe, process, answer);
         }
         catch (IpcException e)
         {
@@ -79,13 +78,12 @@ internal static class OldDaemonProbe
     // The address of the daemon's quorum service, given the one at which another of its services was found.
     private static IpcAddress PlaceOf(IpcConnection connection, string service, QuorumEndpoint endpoint)
     {
-        IReadOnlyList<IpcAddress> ofService = endpoint.Resolve(service);
-        int index = Enumerable.Range(0, ofService.Count).FirstOrDefault(i => ofService[i] == connection.Address);
-        return endpoint.Addresses[index];
+        IpcAddress[] ofService = [.. endpoint.Resolve(service)];
+        return endpoint.Addresses[Math.Max(0, Array.IndexOf(ofService, connection.Address))];
     }
 
     private static DaemonVersion Conclude(
-        IpcConnection connection, IpcConnection probe, ulong? started, OldDaemonProbeResponse answer)
+        IpcConnection connection, IpcConnection probe, string? process, OldDaemonProbeResponse answer)
     {
         if (probe.Peer != connection.Peer)
         {
@@ -97,13 +95,13 @@ internal static class OldDaemonProbe
             return new DaemonVersion(null, Why: $"cmap answered with error {(int)answer.Error} ({answer.Error}).");
         }
 
-        bool isCorosync2 = answer.Error == CorosyncError.Ok;
-        if (started is { } time)
+        DaemonVersion version = new(IsCorosync2: answer.Error == CorosyncError.Ok);
+        if (process is not null)
         {
-            Known[connection.Peer.ProcessId] = (time, isCorosync2);
+            Known[process] = version;
         }
 
-        return new DaemonVersion(isCorosync2);
+        return version;
     }
 
     // Throws if the daemon has gone or is too slow, because the connect then fails, whatever the daemon's version is.
@@ -140,16 +138,24 @@ internal static class OldDaemonProbe
             cause);
     }
 
-    // When a process started, in the kernel's ticks. Together with the process id, that identifies the process. Null if
-    // /proc does not show it.
-    private static ulong? StartOf(int process)
+    // The id of a process and the time at which it started, which together no other process has. Null if /proc does not
+    // show the process.
+    private static string? Identify(int processId)
     {
+        // In a container the file is usually missing, and the first exception of a process takes milliseconds.
+        string id = processId.ToString(Invariant.Numbers);
+        string path = "/proc/" + id + "/stat";
+        if (!File.Exists(path))
+        {
+            return null;
+        }
+
         try
         {
             // Field 22. Field 2 is the program's name in parentheses, which may contain any character.
-            string stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
-            string? field = stat[(stat.LastIndexOf(')') + 1)..].Trim().Split(' ').ElementAtOrDefault(22 - 3);
-            return ulong.TryParse(field, CultureInfo.InvariantCulture, out ulong time) ? time : null;
+            string stat = Encoding.UTF8.GetString(File.ReadAllBytes(path));
+            string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Trim().Split(' ');
+            return fields.Length > 22 - 3 ? id + " " + fields[22 - 3] : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -159,8 +165,7 @@ internal static class OldDaemonProbe
 }
 
 // Whether a daemon is corosync 2.x. Null if that could not be found out. Why then has the reason.
-internal readonly record struct DaemonVersion(
-    bool? IsCorosync2, int Errno = 0, string? Why = null, Exception? Cause = null)
+internal sealed record DaemonVersion(bool? IsCorosync2, int Errno = 0, string? Why = null, Exception? Cause = null)
 {
     public static DaemonVersion Corosync3 => new(IsCorosync2: false);
 }

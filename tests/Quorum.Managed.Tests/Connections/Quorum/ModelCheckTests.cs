@@ -269,9 +269,9 @@ public sealed class ModelCheckTests
     private static void RememberAsNewerDaemon(int process, int underId)
     {
         const BindingFlags Private = BindingFlags.NonPublic | BindingFlags.Static;
-        ulong started = (ulong)typeof(OldDaemonProbe).GetMethod("StartOf", Private)!.Invoke(null, [process])!;
+        string identity = (string)typeof(OldDaemonProbe).GetMethod("Identify", Private)!.Invoke(null, [process])!;
         IDictionary known = (IDictionary)typeof(OldDaemonProbe).GetField("Known", Private)!.GetValue(null)!;
-        known[underId] = (started, false);
+        known[$"{underId} {identity.Split(' ')[1]}"] = DaemonVersion.Corosync3;
     }
 
     // cmap_get of the key that 2.x has and newer versions have not: protocol-docs/cmap.md.
