@@ -24,6 +24,9 @@ if [[ -z ${DOTNET_BENCHMARKS_NO_BUILD-} ]]; then
     for project in benchmarks/Quorum.Managed.Benchmarks src/Quorum.Managed.Cli; do
         dotnet build "$project" -c Release -v quiet
     done
+    if [[ ${1-} != micro && ($* != *--only* || $* == *first*) ]]; then
+        benchmarks/first/build.sh
+    fi
     if [[ ${1-} != micro ]] && hash clang ld.lld 2>/dev/null; then
         if [[ $* != *--only* || $* == *libquorum* ]]; then
             deploy/libquorum.sh artifacts/libquorum

@@ -12,7 +12,8 @@ internal sealed class Page(PairedContext context)
     private const string ThreadsTable = "callers";
 
     // What a user of the client cares about. The report begins with these rows too.
-    public static IReadOnlyList<(string Label, string Title)> First => [.. Loop, .. Client, .. Threads];
+    public static IReadOnlyList<(string Label, string Title)> First =>
+        [.. Loop, .. Client, .. FirstAnswerMeasure.Titles, .. Threads];
 
     private static (string Label, string Title)[] Loop =>
     [
@@ -27,7 +28,7 @@ internal sealed class Page(PairedContext context)
     [
         ("`GetQuorate` after a pause of 5 ms", "cold call, shared memory, p50"),
         ("allocated by a call", "allocated per GetQuorate"),
-        ("connect", "connect and initialize, shared memory, p50"),
+        ("connect, in a warm process", "connect and initialize, shared memory, p50"),
         ("/dev/shm for a connection", "/dev/shm per connection"),
         ("from a change to its callback", "event latency, paced, p50"),
         ("waiting events read a second", "event drain, all in the ring"),
@@ -81,6 +82,7 @@ internal sealed class Page(PairedContext context)
         (Location, ThreadsTable, Threads),
         (Location, "backlog", [.. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
+        (Location, "first", [.. FirstAnswerMeasure.Titles]),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),
         (Appendix, "loss", [.. LossMeasure.Titles]),
         (Appendix, "libquorum", Libquorum),

@@ -22,6 +22,7 @@ internal static class PairedCommand
         ("callers-backlog", BacklogMeasure.RunAsync),
         ("connect-shared-memory", context => ConnectMeasure.RunAsync(context, ClusterIpc.SharedMemory)),
         ("connect-socket", context => ConnectMeasure.RunAsync(context, ClusterIpc.Socket)),
+        ("first-answer", FirstAnswerMeasure.RunAsync),
         ("memory", MemoryMeasure.RunAsync),
         ("monitors", MonitorsMeasure.RunAsync),
         ("restart", RestartMeasure.RunAsync),
