@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Numerics;
 
 namespace Quorum.Managed.Protocol;
@@ -23,7 +22,7 @@ public readonly record struct NodeId(uint Value) : IComparable<NodeId>
 
     /// <summary>Returns the id as a decimal number, as corosync's tools print it.</summary>
     /// <returns>The formatted id, for example <c>3</c>.</returns>
-    public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
+    public override string ToString() => $"{Value}";
 
     /// <inheritdoc cref="IComparisonOperators{TSelf, TOther, TResult}.op_LessThan"/>
     public static bool operator <(NodeId left, NodeId right) => left.Value < right.Value;

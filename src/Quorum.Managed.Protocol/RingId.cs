@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorum.Managed.Protocol;
 
 /// <summary>
@@ -24,5 +22,5 @@ public readonly record struct RingId(NodeId NodeId, ulong Sequence)
     /// Formats the ring id as corosync prints it, with the node id and the sequence number in hexadecimal.
     /// </summary>
     /// <returns>The formatted ring id, for example <c>1.d</c> for node 1 and sequence number 13.</returns>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{NodeId.Value:x}.{Sequence:x}");
+    public override string ToString() => $"{NodeId.Value:x}.{Sequence:x}";
 }

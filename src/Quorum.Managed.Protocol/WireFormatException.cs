@@ -31,15 +31,15 @@ internal static class Throw
 
     [DoesNotReturn]
     public static void WrongId(string message, int expected, int found) =>
-        Malformed(message, $"id {expected} expected, {found} found.");
+        Malformed(message, $"id {expected} expected, {WireText.Of(found)} found.");
 
     [DoesNotReturn]
     public static void WrongSize(string message, int expected, int found) =>
-        Malformed(message, $"its header must say {expected} bytes and says {found}.");
+        Malformed(message, $"its header must say {expected} bytes and says {WireText.Of(found)}.");
 
     [DoesNotReturn]
     public static void SizeOutOfRange(string message, int atLeast, int atMost, int found) =>
-        Malformed(message, $"its header says {found} bytes; {atLeast} to {atMost} are possible here.");
+        Malformed(message, $"its header says {WireText.Of(found)} bytes; {atLeast} to {atMost} are possible here.");
 
     [DoesNotReturn]
     public static void TooManyNodes(string message, uint found) =>

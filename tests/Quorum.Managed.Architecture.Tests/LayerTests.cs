@@ -100,6 +100,20 @@ public sealed partial class LayerTests
         Assert.That(imports, project is Ipc or Cli or Programs ? Is.EqualTo(new[] { "libc" }) : Is.Empty);
     }
 
+    // Even the invariant culture loads ICU for its number format, and .NET ends the process if an image has no ICU.
+    [TestCase(Protocol)]
+    [TestCase(Ipc)]
+    [TestCase(Client)]
+    public void Client_asks_for_no_culture(string project)
+    {
+        using PEReader file = Open(project);
+        MetadataReader metadata = file.GetMetadataReader();
+        Assert.That(
+            metadata.MemberReferences.Select(member => metadata.GetString(metadata.GetMemberReference(member).Name)),
+            Has.None.AnyOf("get_InvariantCulture", "get_InvariantInfo", "get_CurrentCulture", "Invariant"),
+            "use Invariant.Numbers or Invariant.Text");
+    }
+
     [TestCaseSource(nameof(Projects))]
     public void Internals_are_visible_to_tests_and_to_the_layers_directly_above(string project)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
@@ -145,7 +144,7 @@ internal static class ConnectErrors
         IpcStage.Connect,
         Errno.EACCES,
         string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"The {(address.IsPath ? "socket" : "abstract address")} {address.Value} belongs to a process of uid "
                 + $"{peer.UserId}, which is neither root nor this process's uid. The process is not trusted."),
         (peer.UserId == TrustedPeer.OverflowUid, address.IsPath) switch
@@ -244,7 +243,7 @@ internal static class ConnectErrors
             Errno.EMFILE => (
                 "has reached its limit of open files.", "Close connections, or raise the daemon's limit."),
             _ => (
-                string.Create(CultureInfo.InvariantCulture, $"refused the connection with error {errno}."),
+                string.Create(Invariant.Numbers, $"refused the connection with error {errno}."),
                 (string?)null),
         };
         return new IpcException(IpcStage.Authenticate, errno, $"The daemon at {address} {problem}", remedy);
@@ -253,7 +252,7 @@ internal static class ConnectErrors
     public static IpcException HandshakeTimedOut(IpcAddress address, TimeSpan time) => new(
         IpcStage.Authenticate,
         Errno.ETIMEDOUT,
-        FormattableString.Invariant(
+        Invariant.Text(
             $"The daemon at {address} did not answer the handshake within {time.TotalSeconds:0.#######} s."),
         "It may be stopped or overloaded: look at its process and log.");
 
@@ -300,7 +299,7 @@ internal static class ConnectErrors
     {
         IpcConnectionType.PosixMessageQueue => "POSIX message queue",
         IpcConnectionType.SystemVMessageQueue => "System V message queue",
-        _ => ((int)type).ToString(CultureInfo.InvariantCulture),
+        _ => ((int)type).ToString(Invariant.Numbers),
     };
 
     // Returns commands, because people paste them. The key in cmap allows the user on this node at once. The file does
@@ -316,10 +315,10 @@ internal static class ConnectErrors
         uint uid = UserNamespace.Current.Outside(ownUid) ?? ownUid;
         uint gid = UserNamespace.CurrentGroups.Outside(ownGid) ?? ownGid;
         string inside = uid == ownUid && gid == ownGid ? string.Empty : string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $" These are the ids outside of this process's user namespace; inside they are {ownUid} and {ownGid}.");
         return string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"Allow the user, as root where corosync runs: "
                 + $"printf 'uidgid {{\\n  uid: {uid}\\n}}\\n' >/etc/corosync/uidgid.d/{uid} && "
                 + $"corosync-cmapctl -s uidgid.uid.{uid} u8 1. "

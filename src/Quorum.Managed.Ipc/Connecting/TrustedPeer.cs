@@ -109,7 +109,7 @@ internal sealed class UserNamespace
     }
 
     private static bool TryParse(string text, out uint value) =>
-        uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value);
+        uint.TryParse(text, NumberStyles.None, Invariant.Numbers, out value);
 }
 
 // Checks who owns a connection's files. The daemon gives the files to the uid that it saw for this process, or keeps
@@ -158,7 +158,7 @@ internal sealed class FileOwners(IpcAddress address, PeerCredentials peer, IRead
         return isAllowed ? status.Mode : throw MapErrors.NotTrusted(
             path,
             string.Create(
-                CultureInfo.InvariantCulture,
+                Invariant.Numbers,
                 $"it belongs to uid {status.Owner}, which is neither this process's uid nor that of a trusted daemon"),
             "Find out which process listens at the address.");
     }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorum.Managed.Ipc;
 
 // The errors that can occur on an established connection. A message says what happened; its remedy says what to do.
@@ -27,7 +25,7 @@ internal static class IpcErrors
     public static IpcException RequestTimedOut(TimeSpan time, IpcAddress daemon, bool isSent, int callsAhead) => new(
         IpcStage.Request,
         Errno.ETIMEDOUT,
-        FormattableString.Invariant($"The daemon at {daemon} did not answer within {time.TotalSeconds:0.#######} s.")
+        Invariant.Text($"The daemon at {daemon} did not answer within {time.TotalSeconds:0.#######} s.")
         + (isSent ? "" : $"{RequestWas}not sent; {Waiting(callsAhead)}."),
         "It may be stopped, overloaded, or changing membership.");
 
@@ -37,7 +35,7 @@ internal static class IpcErrors
         IpcStage.Request,
         Errno.ETIMEDOUT,
         string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"A call timed out after {time.TotalSeconds:0.#######} s, while the daemon at {daemon} was answering other "
             + $"calls.{RequestWas}{(isSent ? "sent late" : "not sent")}; {Waiting(callsAhead)}, and the last call was "
             + $"served {silence.TotalMilliseconds:0} ms ago."),
@@ -48,7 +46,7 @@ internal static class IpcErrors
     public static IpcException PartlySent(int sent, int all, TimeSpan time) => new(
         IpcStage.Request,
         Errno.EBADE,
-        FormattableString.Invariant(
+        Invariant.Text(
             $"The daemon took {sent} of {all} messages within {time.TotalSeconds:0.#######} s."),
         "The rest was not sent.");
 
@@ -56,7 +54,7 @@ internal static class IpcErrors
     public static IpcClosedException Unanswered(TimeSpan time) => new(
         IpcStage.Request,
         Errno.EBADMSG,
-        FormattableString.Invariant(
+        Invariant.Text(
             $"The daemon took a request and did not answer it within {time.TotalSeconds:0.###} s."),
         IpcOptionNames.Reconnect);
 
@@ -64,7 +62,7 @@ internal static class IpcErrors
         IpcStage.Request,
         Errno.EMSGSIZE,
         string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"A request of {length} bytes is larger than the {limit} that the daemon granted."),
         $"Ask for more with {IpcOptionNames.MaxMessageSize}.");
 
@@ -72,17 +70,17 @@ internal static class IpcErrors
         stage,
         Errno.EBADMSG,
         string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"The daemon sent a message of {length} bytes; the caller's buffer has room for {bufferSize}."),
         IpcOptionNames.Reconnect);
 
     public static IpcException CannotPoll(int errno) => new(
         IpcStage.Event,
         errno,
-        FormattableString.Invariant($"The descriptor to poll could not be made (errno {errno})."),
+        Invariant.Text($"The descriptor to poll could not be made (errno {errno})."),
         errno == Errno.EMFILE ? RaiseFileLimit : null);
 
     private static string Waiting(int calls) => string.Create(
-        CultureInfo.InvariantCulture,
+        Invariant.Numbers,
         $"{calls} other {(calls == 1 ? "call was" : "calls were")} waiting on this connection before it");
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Sockets;
 
 namespace Quorum.Managed.Ipc;
@@ -25,7 +24,7 @@ internal static class MapErrors
         IpcStage.Map,
         Errno.EBADMSG,
         string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"The shared-memory file {path} has {length} bytes where at least {needed} are needed."),
         "Another program shortened the file, or the directory is not the daemon's /dev/shm. "
             + "Make a new connection, and find out which other program writes there.");
@@ -42,7 +41,7 @@ internal static class MapErrors
             Errno.ENOENT => "does not exist here",
             Errno.ENOTDIR => "is not a directory",
             Errno.EACCES => "cannot be entered: permission denied",
-            _ => string.Create(CultureInfo.InvariantCulture, $"cannot be opened: errno {errno}"),
+            _ => string.Create(Invariant.Numbers, $"cannot be opened: errno {errno}"),
         };
         return new IpcException(
             IpcStage.Map,
@@ -76,7 +75,7 @@ internal static class MapErrors
                 "cannot be opened: the limit of open files is reached.", IpcErrors.RaiseFileLimit),
             _ => (
                 "cannot be mapped: "
-                    + (cause?.Message ?? string.Create(CultureInfo.InvariantCulture, $"errno {errno}")),
+                    + (cause?.Message ?? string.Create(Invariant.Numbers, $"errno {errno}")),
                 (string?)null),
         };
         return new IpcException(
@@ -122,7 +121,7 @@ internal static class MapErrors
             throw new IpcException(
                 IpcStage.Map,
                 errno,
-                FormattableString.Invariant(
+                Invariant.Text(
                     $"The daemon's datagram socket {path} cannot be used here (errno {errno})."),
                 MountWritable);
         }

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -221,11 +220,11 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     /// <returns>A number in decimal, a string unchanged, or binary data in hexadecimal.</returns>
     public override string ToString() => Type switch
     {
-        CmapValueType.U64 => Number<ulong>().ToString(CultureInfo.InvariantCulture),
-        CmapValueType.F32 => Number<float>().ToString(CultureInfo.InvariantCulture),
-        CmapValueType.F64 => Number<double>().ToString(CultureInfo.InvariantCulture),
+        CmapValueType.U64 => Number<ulong>().ToString(WireText.Numbers),
+        CmapValueType.F32 => Number<float>().ToString(WireText.Numbers),
+        CmapValueType.F64 => Number<double>().ToString(WireText.Numbers),
         CmapValueType.Text => Encoding.UTF8.GetString(Stored),
-        _ when IsInteger(Type) => Integer().ToString(CultureInfo.InvariantCulture),
+        _ when IsInteger(Type) => Integer().ToString(WireText.Numbers),
         _ => Convert.ToHexString(Stored),
     };
 
@@ -255,7 +254,7 @@ public readonly struct CmapValue : IEquatable<CmapValue>
     private static CmapValue Parse<T>(CmapValueType type, string text)
         where T : struct, IParsable<T>
     {
-        T number = T.Parse(text, CultureInfo.InvariantCulture);
+        T number = T.Parse(text, WireText.Numbers);
         return FromBytes(type, MemoryMarshal.AsBytes(new ReadOnlySpan<T>(in number)));
     }
 

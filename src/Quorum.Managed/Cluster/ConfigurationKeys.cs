@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -12,7 +13,7 @@ internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToke
     public static ulong? NumberOf(CmapValue value) =>
         value.TryGetUInt64(out ulong number)
             || (value.TryGetText(out string? text)
-                && ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number))
+                && ulong.TryParse(text, NumberStyles.None, Invariant.Numbers, out number))
             ? number
             : null;
 
@@ -22,7 +23,7 @@ internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToke
     public async ValueTask<string?> TextAsync(string key) =>
         await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is not { } value ? null
         : value.TryGetText(out string? text) ? text
-        : NumberOf(value)?.ToString(CultureInfo.InvariantCulture);
+        : NumberOf(value)?.ToString(Invariant.Numbers);
 
     public async ValueTask<bool> IsOnAsync(string key) => await NumberAsync(key).ConfigureAwait(false) > 0;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -63,7 +64,7 @@ internal sealed record RunningNodes(IReadOnlySet<NodeId> Ids, bool AreOfKnet)
                 cmap.ListOnlyKeysAsync(prefix, Count, cancellationToken).ConfigureAwait(false))
             {
                 string number = key.Name[Math.Min(prefix.Length, key.Name.Length)..].Split('.')[0];
-                if (uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out uint id))
+                if (uint.TryParse(number, NumberStyles.None, Invariant.Numbers, out uint id))
                 {
                     _ = nodes.Add(new NodeId(id));
                 }

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Numerics;
 using System.Text;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
@@ -19,9 +19,9 @@ internal static class SettingsHash
         }
 
         IEnumerable<string> nodes = votes.Nodes.OrderBy(static node => node.Key.Value)
-            .Select(static node => string.Create(CultureInfo.InvariantCulture, $"{node.Key.Value}:{node.Value}"));
+            .Select(static node => string.Create(Invariant.Numbers, $"{node.Key.Value}:{node.Value}"));
         string text = string.Create(
-            CultureInfo.InvariantCulture,
+            Invariant.Numbers,
             $"token={token.Value.TotalMilliseconds} consensus={consensus.Value.TotalMilliseconds} "
             + $"nodes={string.Join(',', nodes)} device={(votes.HasDevice ? votes.DeviceVotes : (ulong?)null)} "
             + $"tie_breaker={votes.TieBreaker?.Value}");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -35,7 +36,7 @@ internal sealed record TieBreakerChoice(TieBreakerKind Kind, IReadOnlyList<NodeI
             text = text.TrimStart(" \t\v\f\r");
             ReadOnlySpan<char> rest = (text is ['+' or '-', ..] ? text[1..] : text).TrimStart("0123456789");
             ReadOnlySpan<char> number = text[..^rest.Length];
-            if (!long.TryParse(number, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long id)
+            if (!long.TryParse(number, NumberStyles.AllowLeadingSign, Invariant.Numbers, out long id)
                 || id == 0)
             {
                 return ids;

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
@@ -61,7 +61,7 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
             .Where(role => lines.Contains(RoleField + role, StringComparer.Ordinal))
             .Select(role => new Standing(role, reason.Length == 0 ? null : Shortened(reason))
             {
-                ProcessId = uint.TryParse(process?[ProcessField.Length..], CultureInfo.InvariantCulture, out uint id)
+                ProcessId = uint.TryParse(process?[ProcessField.Length..], Invariant.Numbers, out uint id)
                     ? id
                     : null,
                 IsInContainer = lines.Contains(ContainerLine, StringComparer.Ordinal),
@@ -75,7 +75,7 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(
         $"{RoleField}{Role}\n"
-        + (ProcessId is { } id ? string.Create(CultureInfo.InvariantCulture, $"{ProcessField}{id}\n") : "")
+        + (ProcessId is { } id ? string.Create(Invariant.Numbers, $"{ProcessField}{id}\n") : "")
         + (IsInContainer ? ContainerLine + "\n" : "")
         + "\n" + Shortened(Reason ?? ""));
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
@@ -16,7 +17,7 @@ internal static class Durations
         return (milliseconds >= 1 || (mayBeZero && milliseconds >= 0)) && milliseconds <= Longest.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new FormatException(
-                $"'{text}' is out of range: a duration must be between 1ms and {Longest.TotalHours:0}h.");
+                $"'{text}' is out of range: a duration must be between 1ms and {(int)Longest.TotalHours}h.");
     }
 
     // Null if the text is not a duration. The caller checks the range.
@@ -24,18 +25,18 @@ internal static class Durations
     {
         const NumberStyles Style = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
         int unit = text.AsSpan().LastIndexOfAnyExceptInRange('a', 'z') + 1;
-        return double.TryParse(text[..unit], Style, CultureInfo.InvariantCulture, out double number)
+        return double.TryParse(text[..unit], Style, Invariant.Numbers, out double number)
             ? number * MillisecondsOf(text[unit..])
             : null;
     }
 
     public static string Format(TimeSpan time) => time.TotalSeconds < 1
-        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.###} ms")
-        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###} s");
+        ? string.Create(Invariant.Numbers, $"{time.TotalMilliseconds:0.###} ms")
+        : string.Create(Invariant.Numbers, $"{time.TotalSeconds:0.###} s");
 
     // For a time that the user gave: with all of its digits.
     public static string FormatExact(TimeSpan time) =>
-        time.TotalSeconds.ToString("0.0######", CultureInfo.InvariantCulture) + " s";
+        time.TotalSeconds.ToString("0.0######", Invariant.Numbers) + " s";
 
     // The longest round time that is shorter than the limit. A reader types it into a program, so it is never rounded to
     // a time that would be refused.

@@ -67,7 +67,7 @@ internal static class CpgErrors
         CorosyncError.TryAgain,
         Errno.ETIMEDOUT,
         IpcStage.Request,
-        FormattableString.Invariant(what)
+        Invariant.Text(what)
         + "It may be forming a ring, stopped or overloaded. The connection is closed: try again on a new one.");
 
     public static QuorumException TooLong(CpgFragmentEvent part, int most) => new(

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
@@ -25,11 +26,11 @@ internal readonly record struct SavedClock(long AtStart, long HighestToken)
         : this;
 
     public byte[] ToBytes() =>
-        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $" {AtStart:D20} {HighestToken:D20}"));
+        Encoding.ASCII.GetBytes(string.Create(Invariant.Numbers, $" {AtStart:D20} {HighestToken:D20}"));
 
     private static long? NumberOf(ReadOnlySpan<byte> field) =>
         field[0] == ' '
-        && long.TryParse(field[1..FieldLength], NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+        && long.TryParse(field[1..FieldLength], NumberStyles.None, Invariant.Numbers, out long number)
             ? number
             : null;
 }

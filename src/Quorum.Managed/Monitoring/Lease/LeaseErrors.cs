@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
@@ -54,7 +53,7 @@ internal static class LeaseErrors
         .Replace(OrSmallerMargin, "", StringComparison.Ordinal).Replace(OrLive, "", StringComparison.Ordinal);
 
     private static string Text(TimeSpan time) =>
-        time.TotalMilliseconds.ToString("F0", CultureInfo.InvariantCulture) + " ms";
+        time.TotalMilliseconds.ToString("F0", Invariant.Numbers) + " ms";
 
     private static QuorumException Refuse(string why, string remedy, Exception? cause = null) =>
         NoLease($"{why}. {remedy}{OrLive}.", cause);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
@@ -43,7 +42,7 @@ internal sealed class LeaseGroup(CpgConnectionOptions options, TimeProvider time
             CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, ThisProcess.Exiting);
         try
         {
-            string name = NamePrefix + Random.Shared.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
+            string name = NamePrefix + Random.Shared.NextInt64().ToString("x16", Invariant.Numbers);
             await connection.JoinAsync(name, givenUp.Token).ConfigureAwait(false);
             return connection;
         }

@@ -1,14 +1,17 @@
-using System.Globalization;
+using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
 // The newest stall that the daemon has recorded; End is null if it has recorded none.
 internal readonly record struct StallRecord(DateTimeOffset? End, TimeSpan Length)
 {
+    // The format R of a time of day is HH:mm:ss, and needs no culture.
+    private TimeOnly? EndTime => End is { } end ? TimeOnly.FromDateTime(end.UtcDateTime) : null;
+
     // For a person.
     public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture,
-        $"corosync stalled for {Length.TotalSeconds:F1} s until {End?.UtcDateTime:HH:mm:ss} UTC. "
+        Invariant.Numbers,
+        $"corosync stalled for {Length.TotalSeconds:F1} s until {EndTime:R} UTC. "
         + $"The other nodes may have carried on without this one.");
 }
 

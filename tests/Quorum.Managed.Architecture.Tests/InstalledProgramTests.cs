@@ -1,0 +1,142 @@
+using System.Globalization;
+using System.Reflection.PortableExecutable;
+using System.Runtime.Intrinsics.X86;
+using Quorum.Managed.Testing;
+using Quorum.Managed.TestSupport;
+
+namespace Quorum.Managed.Architecture.Tests;
+
+/// <summary>
+/// A program that takes the packages of deploy/pack.sh, with their ReadyToRun code, in each way to publish it. It runs
+/// as in an image without ICU.
+/// </summary>
+[Parallelizable]
+[Category(Lane.Rare)]
+public sealed class InstalledProgramTests
+{
+    private const string Program =
+        """
+        using System.Runtime;
+        using Quorum.Managed;
+
+        TimeSpan limit = TimeSpan.FromMinutes(2);
+        QuorumConnectionOptions options = new() { ConnectTimeout = limit, RequestTimeout = limit };
+        long before = JitInfo.GetCompiledMethodCount();
+        using QuorumConnection connection = QuorumConnection.Connect(options);
+        bool quorate = connection.GetQuorate();
+        Console.WriteLine($"{quorate} {JitInfo.GetCompiledMethodCount() - before}");
+        if (args.Length == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            QuorumEndpoint silent = QuorumEndpoint.Parse(args[0]);
+            QuorumConnection.Connect(new() { Endpoint = silent, ConnectTimeout = limit / 1200 }).Dispose();
+        }
+        catch (QuorumException e)
+        {
+            Console.WriteLine(e.Message);
+        }
+
+        await using QuorumMonitor monitor = new();
+        monitor.Changed += (_, now) => Console.WriteLine(now);
+        await using LeaderElection election = new(args[1]);
+        await election.RunWhileLeaderAsync(async (leadership, token) =>
+        {
+            await monitor.WaitForQuorumAsync(token);
+            Console.WriteLine($"leading {leadership} {monitor.Current}");
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Console.WriteLine($"stopped {election.Error} {monitor.Current}");
+        });
+        """;
+
+    private static readonly string Root = Path.Combine(PackageFeed.Folder, "installed");
+
+    // .NET ends the process as soon as it needs ICU, because there is no such version.
+    private static readonly KeyValuePair<string, string> WithoutIcu =
+        new("DOTNET_SYSTEM_GLOBALIZATION_APPLOCALICU", "1");
+
+    private string _project = null!;
+
+    [OneTimeSetUp]
+    public async Task Pack()
+    {
+        _project = await PackageFeed.WriteProjectAsync("Installed", Program, PackageFeed.Reference("Quorum.Managed"));
+        string feed = Path.Combine(_project, "quorum-packages");
+        File.Delete(feed);
+        await PackageFeed.RunAsync(
+            "env", "RunAnalyzers=false", $"NUGET_PACKAGES={PackageFeed.Restored}", "NUGET_FALLBACK_PACKAGES=",
+            Path.Combine(Repository.Root, "deploy/pack.sh"), feed, "libraries");
+    }
+
+    // The IL alone needs more than 500 methods.
+    [Test]
+    public async Task First_connection_of_a_program_with_the_defaults_compiles_few_methods()
+    {
+        Assume.That(!X86Base.IsSupported || Avx2.IsSupported, "ReadyToRun code needs x86-64-v3");
+        Assert.That(await ConnectAsync(await PublishAsync("plain")), Is.LessThan(100));
+    }
+
+    [TestCase("PublishTrimmed")]
+    [TestCase("PublishSingleFile")]
+    [TestCase("PublishReadyToRun")]
+    public async Task Program_connects_however_it_is_published(string property) =>
+        Assert.That(await ConnectAsync(await PublishAsync(property, $"-p:{property}=true")), Is.Positive);
+
+    [Test]
+    public async Task Program_for_Windows_gets_the_IL()
+    {
+        string folder = await PublishAsync("windows", "-r", "win-x64", "-p:UseAppHost=false");
+        using PEReader assembly = new(File.OpenRead(Path.Combine(folder, "Quorum.Managed.dll")));
+        Assert.That(assembly.PEHeaders.CorHeader!.Flags.HasFlag(CorFlags.ILOnly));
+    }
+
+    [Test]
+    public async Task Native_program_reports_an_error_leads_and_stops_without_ICU()
+    {
+        Requirement.Check(Corosync.IsInstalled("clang") ? null : "clang is not installed", Assert.Ignore, Assert.Fail);
+        string folder = await PublishAsync("native", "-p:PublishAot=true");
+        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
+        await using QuorumSimulator silent = QuorumSimulator.Start();
+        using IDisposable fault = silent.Inject(SimulatorFault.SilentHandshake());
+        string election = PackageFeed.WithOwnElections("\"billing\"").Trim('"');
+        await using NodeProcess program = Start(folder, simulator, silent.Endpoint, election);
+        await ReadAsync("within 0.1 s");
+        await ReadAsync("leading");
+        simulator.Cluster.Partition([1], [2, 3]);
+        await ReadAsync("stopped");
+
+        Task ReadAsync(string text) =>
+            program.ReadUntilAsync(line => line.Contains(text, StringComparison.Ordinal), Wait.Bound);
+    }
+
+    // Returns the number of methods that .NET has compiled for the first answer.
+    private static async Task<int> ConnectAsync(string folder)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        await using NodeProcess program = Start(folder, simulator);
+        CommandResult result = await program.WaitAsync(Wait.Bound);
+        Assert.That(result.Output, Does.StartWith("True "), result.Error);
+        return int.Parse(result.Output.Split(' ')[1], CultureInfo.InvariantCulture);
+    }
+
+    private static NodeProcess Start(string folder, QuorumSimulator simulator, params string[] arguments) =>
+        NodeProcess.Start(
+            [Path.Combine(folder, "Installed"), .. arguments],
+            [WithoutIcu, new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
+            keepOutput: true);
+
+    // The cache of the other tests has other packages of this version.
+    private async Task<string> PublishAsync(string name, params string[] arguments)
+    {
+        string folder = Path.Combine(Root, name);
+        await PackageFeed.RunAsync(
+        [
+            "env", $"NUGET_PACKAGES={Root}/cache", "dotnet", "publish", _project, "-o", folder,
+            "--artifacts-path", folder + ".work", "-p:TreatWarningsAsErrors=true", .. arguments,
+        ]);
+        return folder;
+    }
+}
