@@ -119,10 +119,14 @@ internal sealed class EndlessWait(bool countsLongestDelay)
         _ => false,
     };
 
-    private static bool PassesToken(IInvocationOperation call) => call.Arguments.Any(static argument =>
-        argument.Value.Type?.Name == "CancellationToken"
-        && Rules.Unconverted(argument.Value)
-            is not (IDefaultValueOperation or IPropertyReferenceOperation { Property.Name: "None" }));
+    // A member of an extension block can get the token as its instance.
+    private static bool PassesToken(IInvocationOperation call) =>
+        IsToken(call.Instance) || call.Arguments.Any(static argument => IsToken(argument.Value));
+
+    private static bool IsToken(IOperation? value) =>
+        value?.Type?.Name == "CancellationToken"
+        && Rules.Unconverted(value)
+            is not (IDefaultValueOperation or IPropertyReferenceOperation { Property.Name: "None" });
 
     // The compiler adds a return to a function that ends without one.
     private static IOperation? OnlyStatement(IOperation? body) =>

@@ -31,6 +31,7 @@ public sealed class NotDisposedAnalyzer() : QuorumAnalyzer(Rules.NotDisposed, An
     // on.
     private static bool IsLost(IOperation value, HashSet<ISymbol> followed) => value.Parent switch
     {
+        { } use when IsLikeAnArgument(use) => false,
         // The result is still the same connection.
         IAwaitOperation or IConversionOperation or IConditionalOperation or ICoalesceOperation
             or ISwitchExpressionArmOperation or ISwitchExpressionOperation => IsLost(value.Parent, followed),
@@ -64,6 +65,15 @@ public sealed class NotDisposedAnalyzer() : QuorumAnalyzer(Rules.NotDisposed, An
             or IInterpolationOperation or INameOfOperation or IAssignmentOperation => true,
         _ => false,
     };
+
+    // Whether a use gives the connection to other code, although it has no argument: to a member of an extension block,
+    // to an operator, or to a union.
+    private static bool IsLikeAnArgument(IOperation use) => use
+        is IInvocationOperation { TargetMethod.ContainingType.IsExtension: true }
+        or IPropertyReferenceOperation { Property.ContainingType.IsExtension: true }
+        or IBinaryOperation { OperatorMethod.MethodKind: MethodKind.UserDefinedOperator }
+        or ICompoundAssignmentOperation { OperatorMethod.MethodKind: MethodKind.UserDefinedOperator }
+        or IConversionOperation { Conversion.MethodSymbol: not null };
 
     private static bool IsLost(ILocalSymbol local, IOperation within, HashSet<ISymbol> followed) =>
         !followed.Add(local)

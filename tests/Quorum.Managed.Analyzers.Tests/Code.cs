@@ -21,6 +21,7 @@ internal static class Code
         $$"""
             using System;
             using System.Collections.Generic;
+            using System.Diagnostics;
             using System.Threading;
             using System.Threading.Tasks;
             using Quorum.Managed;

@@ -19,6 +19,14 @@ public sealed class LeftRunningTests
     [TestCase("return «scheduler.StartAsync(lost)»;")]
     public Task Work_that_only_starts_something_gets_a_warning(string body) => CheckAsync("Task", body);
 
+    [TestCase("«Process.StartAndForget(\"job\")»;")]
+    [TestCase("int id = «Process.StartAndForget(new ProcessStartInfo(\"job\"))»;")]
+    [TestCase("«Microsoft.Win32.SafeHandles.SafeProcessHandle.Start(new ProcessStartInfo(\"job\"))»;")]
+    [TestCase("«_ = Process.RunAsync(new ProcessStartInfo(\"job\"), lost)»;")]
+    [TestCase("«_ = Process.RunAndCaptureTextAsync(new ProcessStartInfo(\"job\"), lost)»;")]
+    public Task Work_that_ends_by_starting_a_process_gets_a_warning(string last) =>
+        CheckAsync("async Task", "await Work(lost); " + last);
+
     [TestCase("await Work(lost); await «scheduler.StartAsync(lost)»;")]
     [TestCase("await «scheduler.StartAsync(lost)».ConfigureAwait(false);")]
     public Task Work_that_ends_with_an_awaited_start_gets_a_warning(string body) => CheckAsync("async Task", body);
@@ -28,9 +36,11 @@ public sealed class LeftRunningTests
         + "try { await Work(lost); } finally { await scheduler.StopAsync(default); }")]
     [TestCase("while (true) { await Work(lost); _ = Work(lost); }")]
     [TestCase("var thread = new Thread(() => Write()); thread.Start(); thread.Join();")]
-    [TestCase("await Work(lost); new System.Diagnostics.Stopwatch().Start();")]
+    [TestCase("await Work(lost); new Stopwatch().Start();")]
     [TestCase("Task all = Work(lost); await all;")]
     [TestCase("await Work(lost);")]
+    [TestCase("await Process.RunAsync(new ProcessStartInfo(\"job\"), lost);")]
+    [TestCase("await Work(lost); Process.Run(new ProcessStartInfo(\"job\"));")]
     [TestCase("Write();")]
     public Task Work_that_waits_or_is_done_is_right(string body) => CheckAsync("async Task", body);
 

@@ -3,6 +3,39 @@ namespace Quorum.Managed.Analyzers.Tests;
 /// <summary>QM0002 on connections that are lost, and on those that are not. «» marks where a warning must be.</summary>
 public sealed class NotDisposedTests
 {
+    // Code of the program that gets a connection without having it as an argument.
+    private const string Takers = """
+
+        public union Held(QuorumConnection, string);
+
+        public sealed class Owner
+        {
+            public IDisposable? Owned { get; init; }
+            public static implicit operator Owner(QuorumConnection c) => new() { Owned = c };
+            public static Owner operator +(Owner owner, QuorumConnection c) => c;
+            public void operator -=(QuorumConnection c) => c.Dispose();
+        }
+
+        public static class Extensions
+        {
+            extension(QuorumConnection c)
+            {
+                public IDisposable Lifetime => c;
+                public IDisposable this[int index] => c;
+                public List<IDisposable> Bag { set => value.Add(c); }
+                public void Close() => c.Dispose();
+                public void Preserve() => c.Dispose();
+                public static IDisposable operator |(QuorumConnection left, int right) => left;
+                public void operator >>=(List<IDisposable> bag) => bag.Add(c);
+            }
+
+            extension<T>(T value) where T : IDisposable
+            {
+                public void End() => value.Dispose();
+            }
+        }
+        """;
+
     [TestCase("QuorumConnection c = «QuorumConnection.Connect()»; c.GetQuorate();")]
     [TestCase("QuorumConnection c = await «QuorumConnection.ConnectAsync()»; await c.GetQuorateAsync();")]
     [TestCase("var c = await «QuorumConnection.ConnectAsync()».ConfigureAwait(false); _ = c.QuorumType;")]
@@ -67,6 +100,22 @@ public sealed class NotDisposedTests
     [TestCase("QuorumConnection? c; c = kept = QuorumConnection.Connect();")]
     public Task Connection_that_others_have_is_theirs(string code) => CheckAsync(code);
 
+    [TestCase("c.Close();")]
+    [TestCase("c?.Close();")]
+    [TestCase("c.End();")]
+    [TestCase("c.Preserve();")]
+    [TestCase("using var lifetime = c.Lifetime;")]
+    [TestCase("using var lifetime = c[0];")]
+    [TestCase("c.Bag = [];")]
+    [TestCase("using var lifetime = c | 0;")]
+    [TestCase("c >>= new List<IDisposable>();")]
+    [TestCase("Held held = c; (held.Value as IDisposable)?.Dispose();")]
+    [TestCase("Owner owner = c; owner.Owned?.Dispose();")]
+    [TestCase("(new Owner() + c).Owned?.Dispose();")]
+    [TestCase("Owner owner = new(); owner -= c;")]
+    public Task Connection_that_an_extension_an_operator_or_a_union_gets_is_passed_on(string code) =>
+        CheckAsync("var c = QuorumConnection.Connect(); " + code);
+
     [TestCase("Throws(() => QuorumConnection.Connect());")]
     [TestCase("Throws(() => { _ = QuorumConnection.Connect(); });")]
     [TestCase("await ThrowsAsync(async () => await QuorumConnection.ConnectAsync());")]
@@ -74,5 +123,6 @@ public sealed class NotDisposedTests
     [TestCase("void Act() => QuorumConnection.Connect(); Throws(Act);")]
     public Task Call_that_is_expected_to_fail_leaves_nothing(string code) => CheckAsync(code);
 
-    private static Task CheckAsync(string code) => Code.CheckAsync(new NotDisposedAnalyzer(), Code.Around(code));
+    private static Task CheckAsync(string code) =>
+        Code.CheckAsync(new NotDisposedAnalyzer(), Code.Around(code) + Takers);
 }

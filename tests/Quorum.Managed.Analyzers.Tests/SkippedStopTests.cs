@@ -30,7 +30,24 @@ public sealed class SkippedStopTests
         private static void Stopped(Microsoft.Extensions.Logging.ILogger logger) { }
         """;
 
+    private const string Extensions = """
+
+        public static class Extensions
+        {
+            extension(CancellationToken token)
+            {
+                public Task WhenCancelled() => Task.Delay(-1, token);
+            }
+
+            extension(Microsoft.Extensions.Logging.ILogger logger)
+            {
+                public void Ended() { }
+            }
+        }
+        """;
+
     [TestCase(Wait)]
+    [TestCase("await lost.WhenCancelled();")]
     [TestCase("await Task.Delay(-1, lost);")]
     [TestCase("await Task.Delay(Forever, lost);")]
     [TestCase("await Task.Delay(int.MaxValue, lost);")]
@@ -150,6 +167,7 @@ public sealed class SkippedStopTests
     [TestCase("await Console.Error.WriteLineAsync(\"stopped\").ConfigureAwait(false);")]
     [TestCase("((ILog)null!).Info(\"stopped\");")]
     [TestCase("Stopped(logger);")]
+    [TestCase("logger.Ended();")]
     [TestCase("if (logger?.IsEnabled(default) == true) Stopped(logger);")]
     [TestCase("async Task StopAsync() { " + Stop + " }")]
     public Task What_stops_nothing_may_follow_the_wait(string rest) => CheckAsync($"{Wait} {rest}");
@@ -231,5 +249,5 @@ public sealed class SkippedStopTests
                 {{body}}
             }
         }
-        """);
+        """) + Extensions;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using Pages;
 using Quorum.Managed.Testing;
@@ -82,6 +83,23 @@ public sealed partial class SnippetTests
         using CancellationTokenSource end = new(Wait.Bound);
         CpgConnectionOptions options = new() { Endpoint = QuorumEndpoint.Parse(simulator.Endpoint) };
         Assert.That(await GroupPages.GreetAsync(options, end.Token), Is.Not.Empty);
+    }
+
+    [Test]
+    [SupportedOSPlatform("linux")]
+    public async Task Snippet_of_the_child_process_ends_the_child_with_the_work()
+    {
+        string pipe = Path.Combine(Directory.CreateTempSubdirectory("quorum-child-").FullName, "pipe");
+        Assert.That(await ChildProcess.RunChildAsync("mkfifo", [pipe], CancellationToken.None), Is.Zero);
+        using CancellationTokenSource lost = new();
+        Task work = ChildProcess.RunChildAsync("sh", ["-c", "exec sleep infinity >\"$0\"", pipe], lost.Token);
+
+        // The pipe opens when the child has started, and ends when the child ends.
+        using StreamReader output = await Task.Run(() => File.OpenText(pipe)).WaitAsync(Wait.Bound);
+        Directory.Delete(Path.GetDirectoryName(pipe)!, recursive: true);
+        await lost.CancelAsync();
+        await Assert.ThatAsync(() => work.WaitAsync(Wait.Bound), Throws.InstanceOf<OperationCanceledException>());
+        Assert.That(await output.ReadToEndAsync().WaitAsync(Wait.Bound), Is.Empty);
     }
 
     private static IEnumerable<string> LinksOf(string page) =>
