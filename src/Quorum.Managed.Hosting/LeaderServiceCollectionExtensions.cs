@@ -87,7 +87,7 @@ public static class LeaderServiceCollectionExtensions
         MissingKeys.AddTo(services);
         UnreadSettings.AddTo(services);
         ServiceHost.AddTo(services);
-        services.TryAddSingleton<OptionsManager<LeaderElectionSettings>>();
+        services.TryAddSingleton<StartSettings<LeaderElectionSettings>>();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<LeaderElectionSettings>, LeaderElectionSettingsValidator>());
         if (!services.Any(known => known.ServiceType == typeof(LeaderElection) && Equals(known.ServiceKey, name)))
@@ -111,7 +111,7 @@ public static class LeaderServiceCollectionExtensions
         SettingsSection.WarnOfUnknownKeys<LeaderElectionSettings>(provider, name, logger);
         return new LeaderElection(
             name,
-            provider.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(name).ToOptions(Report),
+            provider.GetRequiredService<StartSettings<LeaderElectionSettings>>().Get(name).ToOptions(Report),
             RegisteredClock.Choose(provider, name, logger));
 
         void Report(Exception error)
@@ -135,7 +135,7 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
     private readonly LeaderElection _election = election;
 
     public override TimeSpan ExitDelay { get; } =
-        services.GetRequiredService<OptionsManager<LeaderElectionSettings>>().Get(election.Name).ExitDelay;
+        services.GetRequiredService<StartSettings<LeaderElectionSettings>>().Get(election.Name).ExitDelay;
 
     public override bool HasNameOf(object owner) =>
         string.Equals((owner as ILeaderElection)?.Name, _election.Name, StringComparison.Ordinal);

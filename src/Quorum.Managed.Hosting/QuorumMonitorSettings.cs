@@ -1,6 +1,4 @@
 using System.Collections.ObjectModel;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Quorum.Managed.Protocol;
@@ -265,15 +263,4 @@ internal sealed class QuorumMonitorSettingsValidator(IEnumerable<SettingsSection
         return SettingsSection.Validate<QuorumMonitorSettings>(
             sections, name, () => options.ToOptions(null).Validate());
     }
-}
-
-// The monitors' settings as they were when the host started. With IOptionsMonitor, each edit of the configuration file
-// would be read at once, and an invalid one would throw.
-internal static class StartSettings
-{
-    public static void AddStartSettings(this IServiceCollection services) =>
-        services.TryAddSingleton<OptionsManager<QuorumMonitorSettings>>();
-
-    public static QuorumMonitorSettings GetStartSettings(this IServiceProvider provider, string? key) =>
-        provider.GetRequiredService<OptionsManager<QuorumMonitorSettings>>().Get(key ?? Options.DefaultName);
 }
