@@ -156,7 +156,7 @@ internal static class StatusText
         }
     }
 
-    // What corosync's main branch refuses unless its packager has built it in. Daemons before 3.1 have other defaults,
+    // What corosync 3.2.0 refuses unless its packager has built it in. Daemons before 3.1 have other defaults,
     // and show no ring id.
     private static string? Upgrade(StatusReport report)
     {
@@ -167,14 +167,13 @@ internal static class StatusText
             {
                 EncryptionSetting.Off => Outdated("no encryption (crypto_cipher)"),
                 EncryptionSetting.Default => "corosync.conf names no cipher (crypto_cipher). corosync up to 3.1.10 "
-                    + "then does not encrypt. Its main branch of August 2026 does, and needs a key, so a newer release "
-                    + "may too.",
+                    + "then does not encrypt. corosync 3.2.0 encrypts and needs a key, unless 'corosync -v' lists "
+                    + "'unencrypted'.",
                 _ => null,
             };
 
         static string Outdated(string setting) =>
-            $"corosync.conf has {setting}. corosync's main branch of August 2026 does not start with that, unless it "
-            + "was built to allow it. Releases newer than 3.1.10 may do the same.";
+            $"corosync.conf has {setting}. corosync 3.2.0 does not start with that, unless it was built to allow it.";
     }
 
     private static void Line(TextWriter writer, string name, string? value) =>

@@ -205,10 +205,11 @@ public sealed class ExplanationTests
         CommandRun run = await AskAsync(simulator, "status");
         Assert.That(run.Out, what is null
             ? Does.Not.Contain("corosync.conf has")
-            : Does.Contain($"\ncorosync.conf has {what}. corosync's main branch of August 2026 does not start"));
+            : Does.Contain($"\ncorosync.conf has {what}. corosync 3.2.0 does not start"));
     }
 
     [TestCase(null, "corosync.conf names no cipher")]
+    [TestCase(null, "corosync 3.2.0 encrypts and needs a key, unless 'corosync -v' lists 'unencrypted'.")]
     [TestCase("off", "corosync.conf has no encryption")]
     [TestCase("on", null)]
     public async Task Status_does_not_take_a_missing_cipher_for_no_encryption(string? secauth, string? line)

@@ -4,7 +4,7 @@ namespace Quorum.Managed.TestSupport;
 public enum ClusterTransport
 {
     /// <summary>
-    /// UDP unicast, which does not test its links. corosync's main branch of August 2026 leaves it out by default.
+    /// UDP unicast, which does not test its links. corosync 3.2.0 leaves it out by default.
     /// </summary>
     Udpu,
 
