@@ -10,7 +10,7 @@ namespace Harness;
 [SuppressMessage("Maintainability", "CA1515", Justification = "BenchmarkDotNet needs a public class.")]
 public class Calls
 {
-    // A job can run in another process, which inherits the environment but no static field.
+    // A job runs in another process, which inherits the environment but no static field.
     public const string EndpointVariable = "HARNESS_ENDPOINT";
 
     private QuorumConnection _connection = null!;

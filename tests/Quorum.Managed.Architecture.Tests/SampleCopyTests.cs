@@ -51,13 +51,7 @@ public sealed class SampleCopyTests
         await PackageFeed.PackAsync();
         foreach (string sample in Samples)
         {
-            string copy = Directory.CreateDirectory(Path.Combine(Copies, sample)).FullName;
-            foreach (string file in Directory.GetFiles(Path.Combine(Repository.Root, "samples", sample)))
-            {
-                await File.WriteAllTextAsync(
-                    Path.Combine(copy, Path.GetFileName(file)),
-                    PackageFeed.WithOwnElections(await File.ReadAllTextAsync(file)));
-            }
+            await CopyAsync(sample, Path.Combine(Copies, sample));
         }
 
         await PackageFeed.WriteSourcesAsync(Copies);
@@ -214,17 +208,23 @@ public sealed class SampleCopyTests
         Assert.That(output, Does.Match(@"(?s)Quorate = True.*Left = \[2 3\].*Quorate = False.*Quorate = True"));
     }
 
-    // Each case runs once. Its time has no meaning, but a case that fails has none.
     [Test]
-    public async Task Harness_measures_each_of_its_cases()
+    public async Task Harness_measures_each_of_its_cases_in_another_process() => Assert.That(
+        await MeasureAsync(Path.Combine(Copies, "Harness"), "--no-build -- --job dry --threading"),
+        Does.Contain("| Completed Work Items |"));
+
+    [TestCase("", "--warmupCount 1 --iterationCount 1 --iterationTime 10", "IterationTime=10ms")]
+    [TestCase("[DryJob]", "", "Job=Dry")]
+    [Category(Lane.Rare)]
+    public async Task Harness_measures_with_the_default_job_or_that_of_an_attribute(
+        string attribute, string options, string job)
     {
-        string results = Path.Combine(Copies, "results");
-        string output = await PackageFeed.RunAsync(
-            Urgent.Command("dotnet", ProgramOf("Harness"), "--job", "dry", "--artifacts", results));
-        Assert.That(
-            output.Split('\n').Where(static line => line.StartsWith("| GetQuorate", StringComparison.Ordinal)),
-            Has.Exactly(4).Items.And.All.Match(@"\| +[\d,.]+ \w?s \|"),
-            output);
+        // Not beside the other copy, because BenchmarkDotNet would find both projects.
+        string copy = Path.Combine(PackageFeed.Folder, "harness-" + TestContext.CurrentContext.Test.ID);
+        await CopyAsync("Harness", copy);
+        await PackageFeed.WriteSourcesAsync(copy);
+        await PackageFeed.RunAsync("sed", "-i", $"s/^public class Calls/{attribute} &/", $"{copy}/Calls.cs");
+        Assert.That(await MeasureAsync(copy, "-- " + options), Does.Contain(job));
     }
 
     [TestCase("--list flat", 0, "Harness.Calls.GetQuorateAsync")]
@@ -236,28 +236,6 @@ public sealed class SampleCopyTests
         CommandResult end = await PackageFeed.EndAsync(["dotnet", ProgramOf("Harness"), .. options.Split(' ')]);
         Assert.That(end.Output + end.Error, Does.Contain(text));
         Assert.That(end.ExitCode, Is.EqualTo(code));
-    }
-
-    // With "--list", a harness that fails to refuse does not start a profiler, which would hang.
-    [TestCase("--envVars DOTNET_TieredPGO:0", "--envVars")]
-    [TestCase("--profiler EP", "--profiler")]
-    [TestCase("--PROFILER=perf", "--profiler")]
-    [TestCase("-p EP", "--profiler")]
-    [TestCase("--disasm", "--disasm")]
-    [TestCase("-d", "--disasm")]
-    [TestCase("--disasmDepth 2", "--disasm")]
-    [TestCase("--disasmFilter *", "--disasm")]
-    [TestCase("--runtimes net8.0", "--runtimes")]
-    [TestCase("--coreRun /bin/true", "--coreRun")]
-    [TestCase("--cli /bin/true", "--cli")]
-    [TestCase("--platform Arm64", "--platform")]
-    public async Task Harness_refuses_an_option_that_needs_another_process(string options, string named)
-    {
-        CommandResult end =
-            await PackageFeed.EndAsync(["dotnet", ProgramOf("Harness"), "--list", "flat", .. options.Split(' ')]);
-        Assert.That(end.Error.TrimEnd(), Does.Contain(named).And.Contain("in this process").And.Not.Contain("\n"));
-        Assert.That(end.Output, Is.Empty);
-        Assert.That(end.ExitCode, Is.EqualTo(1));
     }
 
     [Test]
@@ -285,6 +263,31 @@ public sealed class SampleCopyTests
                 .Where(package => !PackageFeed.Ids.Contains(package.Key))
                 .Where(package => versions[package.Key] != package.Value),
             Is.Empty);
+    }
+
+    private static async Task CopyAsync(string sample, string copy)
+    {
+        Directory.CreateDirectory(copy);
+        foreach (string file in Directory.GetFiles(Path.Combine(Repository.Root, "samples", sample)))
+        {
+            await File.WriteAllTextAsync(
+                Path.Combine(copy, Path.GetFileName(file)),
+                PackageFeed.WithOwnElections(await File.ReadAllTextAsync(file)));
+        }
+    }
+
+    // The times have no meaning, but a case that fails has none. A busy machine needs longer for BenchmarkDotNet's build
+    // than it allows by default.
+    private static async Task<string> MeasureAsync(string harness, string options)
+    {
+        string run = $"cd \"$0\" && dotnet run -c Release {options} --buildTimeout {(int)Wait.BuildBound.TotalSeconds}";
+        string output = await PackageFeed.RunAsync(Urgent.Command("bash", "-c", run, harness));
+        Assert.That(output, Does.Contain("// Execute: dotnet "), "the cases ran in the harness's own process");
+        Assert.That(
+            output.Split('\n').Where(static line => line.StartsWith("| GetQuorate", StringComparison.Ordinal)),
+            Has.Exactly(4).Items.And.All.Match(@"\| +[\d,.]+ \w?s \|"),
+            output);
+        return output;
     }
 
     private static string ProgramOf(string sample) =>

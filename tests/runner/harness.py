@@ -84,7 +84,9 @@ def check_out(release, projects):
         # After an interruption, half of the files must not count as the release.
         unfinished = checkout.with_name(f'{checkout.name}.unfinished')
         unfinished.mkdir(parents=True, exist_ok=True)
-        subprocess.run(['tar', '-x', '-C', unfinished], input=archive.stdout, check=True)
+        # BenchmarkDotNet searches the whole clone for its project, and refuses to choose between two.
+        left_out = ['--exclude=Harness.csproj', '--exclude=Quorum.Managed.Benchmarks.csproj']
+        subprocess.run(['tar', '-x', '-C', unfinished, *left_out], input=archive.stdout, check=True)
         unfinished.rename(checkout)
     for project in projects:
         if not (output(checkout, project) / ('quorum.dll' if project == 'Cli' else 'Quorum.Managed.dll')).exists():

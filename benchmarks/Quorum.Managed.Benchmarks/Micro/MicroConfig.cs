@@ -12,13 +12,14 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Micro;
 
-// The benchmarks run in this process, because it owns the cluster and can enter its network namespace.
+// By default the benchmarks run in this process, which saves a second build, and removes their clusters at its end. A
+// job from an attribute or from --job replaces that default, and each of its processes starts a cluster of its own.
 internal sealed class MicroConfig : ManualConfig
 {
     public MicroConfig(bool dry)
     {
         Job job = dry ? Job.Dry : Job.Default.WithWarmupCount(3).WithIterationCount(12);
-        AddJob(job.WithToolchain(InProcessEmitToolchain.Default));
+        AddJob(job.WithToolchain(InProcessEmitToolchain.Default).AsDefault());
         AddDiagnoser(MemoryDiagnoser.Default);
         AddColumnProvider(DefaultColumnProviders.Instance);
         AddLogger(dry ? NullLogger.Instance : ConsoleLogger.Default);
