@@ -18,7 +18,9 @@ while read -r _ name; do files+=("$2/$name"); done <"$2/SHA256SUMS"
 # A draft, so that nobody sees half a release.
 if ! gh release view "$tag" >/dev/null 2>&1; then
     [[ $tag == *-* ]] && prerelease=true || prerelease=false
-    gh release create "$tag" --draft --verify-tag --prerelease=$prerelease --title "$tag" --notes "See CHANGELOG.md."
+    runtime=$(grep -hs '^Runtime: ' "$2"/*.licences.txt | sort -u | cut -d ' ' -f 2-) || :
+    notes="See CHANGELOG.md.${runtime:+ The native programs contain $runtime.}"
+    gh release create "$tag" --draft --verify-tag --prerelease=$prerelease --title "$tag" --notes "$notes"
 fi
 is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft)
 [[ $is_draft != true ]] || gh release upload "$tag" --clobber "${files[@]}"

@@ -209,6 +209,7 @@ ready=$staged staged=''
 mv --no-target-directory "$ready" "$target" ||
     fail "the files are complete, but cannot take the place of $target. They are in $ready"
 echo "$target: $(wc -l <"$target/SHA256SUMS") files of $version, from $commit. Two builds gave the same bytes."
+grep -hs '^Runtime: ' "$target"/*.licences.txt | sort -u | sed 's/^Runtime:/The native programs contain/' || :
 # The packages link to the changelog of their tag, so the tagged commit must be one that no longer says "unreleased".
 record="$version $(git rev-parse HEAD:src)"
 if ! grep -qxF "$record" deploy/released.txt; then

@@ -35,7 +35,8 @@ if [[ ${1-} == --static ]]; then
 fi
 (($#)) || fail "give the folder of .NET's runtime package"
 
-printf '\nLicences of this file\n'
+# A package's folder is named after its version. deploy/release.sh and deploy/attach.sh repeat the line of the runtime.
+printf '\nLicences of this file\n\nRuntime: .NET %s\n' "$(basename "$1")"
 heading Quorum.Managed
 cat "$here/../../LICENSE"
 heading "Other projects"

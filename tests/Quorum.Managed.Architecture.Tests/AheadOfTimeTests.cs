@@ -87,6 +87,7 @@ public sealed class AheadOfTimeTests
         Assert.That(await FirstBytesAsync(program), Is.EqualTo(Elf));
         string notices = await NoticesAsync(program);
         Assert.That(notices, Does.Contain("within microsoft.aspnetcore").And.Not.Contain("glibc ("));
+        Assert.That(await RunAsync("grep", "-a", "^Runtime: ", program), Does.Match(@"^Runtime: \.NET [\d.]+\n$"));
         await GatewayStart.AssertServesAsync(program, Path.Combine(_folder, "state"));
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Architecture.Tests;
 
@@ -30,5 +31,32 @@ public sealed class NoticesTests
             .SelectMany(static parts => parts[0].Split(' ', ','));
         Assert.That(used, Is.Not.Empty);
         Assert.That(used.Except(named), Is.Empty, $"Read their licences, and add their notices to {Components}.");
+    }
+
+    [Test]
+    public async Task Notices_name_the_runtime_that_is_compiled_in()
+    {
+        string pack = Directory.CreateDirectory(Path.Combine(PackageFeed.Folder, "runtime-pack/11.0.7")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(pack, "THIRD-PARTY-NOTICES.TXT"), "");
+        Assert.That(
+            await PackageFeed.RunAsync("bash", Path.Combine(Repository.Root, "deploy/notices/write.sh"), pack),
+            Does.Contain("\nRuntime: .NET 11.0.7\n"));
+    }
+
+    // The stand-in for GitHub has no release, and ends the script by refusing to create one.
+    [Test]
+    public async Task Notes_of_a_release_name_the_runtime_of_its_programs()
+    {
+        const string Script =
+            """
+            cd "$0" && touch SHA256SUMS && echo 'Runtime: .NET 11.0.7' | tee {quorum,gateway}.licences.txt >/dev/null
+            gh() { echo "$*"; false; }
+            export -f gh
+            "$1" v1.0.0 . published
+            """;
+        string files = Directory.CreateDirectory(Path.Combine(PackageFeed.Folder, "notes")).FullName;
+        CommandResult end =
+            await PackageFeed.EndAsync("bash", "-c", Script, files, Path.Combine(Repository.Root, "deploy/attach.sh"));
+        Assert.That(end.Output, Does.EndWith("--notes See CHANGELOG.md. The native programs contain .NET 11.0.7.\n"));
     }
 }
