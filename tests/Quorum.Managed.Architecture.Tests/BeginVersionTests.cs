@@ -23,7 +23,7 @@ public sealed class BeginVersionTests
         await RunAsync(
             $"""
             (cd "$1" && cp --parents *.md *.props deploy/*.sh docs/*.md samples/*/*.csproj samples/*/*.md \
-                src/*/*.json src/*/*.md tests/runner/harness.py "$0")
+                src/*/*.json src/*/*.md tests/recipes/*.cs tests/runner/harness.py "$0")
             git init
             git config user.name test
             git config user.email test@example.com
@@ -62,7 +62,7 @@ public sealed class BeginVersionTests
         string references = await RunAsync(
             $"""
             {Begin} >/dev/null
-            git grep -E 'Quorum\.Managed.*(--version |Version="|": "\[)[0-9]|[0-9]</QuorumVersion' ':!CHANGELOG.md'
+            git grep -E 'Quorum\.Managed.*(--version |@|Version="|": "\[)[0-9]|[0-9]</QuorumVersion' ':!CHANGELOG.md'
             """);
         Assert.That(references.TrimEnd().Split('\n'), Has.All.Contain(NextPatch));
     }
@@ -105,10 +105,10 @@ public sealed class BeginVersionTests
     public async Task Run_that_has_failed_is_completed_by_the_next()
     {
         await RunAsync($"{Begin}; git add .; git restore --source HEAD .");
-        CommandResult failed = await TryAsync($"mv tests away; {Begin}");
+        CommandResult failed = await TryAsync($"mv tests/runner away; {Begin}");
         Assert.That(failed.ExitCode, Is.EqualTo(1));
         Assert.That(failed.Error, Does.Contain("cannot change tests/runner/harness.py"));
-        await RunAsync($"mv away tests; {Begin}; git diff --exit-code");
+        await RunAsync($"mv away tests/runner; {Begin}; git diff --exit-code");
     }
 
     [TestCase(Begin + " ''", "does not follow")]

@@ -1,0 +1,5 @@
+#:package Quorum.Managed@0.11.0
+using Quorum.Managed;
+
+await using QuorumConnection connection = await QuorumConnection.ConnectAsync();
+Console.WriteLine($"quorate now: {await connection.GetQuorateAsync()}");
