@@ -20,7 +20,7 @@ if ! gh release view "$tag" >/dev/null 2>&1; then
     [[ $tag == *-* ]] && prerelease=true || prerelease=false
     runtime=$(grep -hs '^Runtime: ' "$2"/*.licences.txt | sort -u | cut -d ' ' -f 2-) || :
     notes="See CHANGELOG.md.${runtime:+ The native programs contain $runtime.}"
-    gh release create "$tag" --draft --verify-tag --prerelease=$prerelease --title "$tag" --notes "$notes"
+    gh release create "$tag" --draft --verify-tag --prerelease="$prerelease" --title "$tag" --notes "$notes"
 fi
 is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft)
 [[ $is_draft != true ]] || gh release upload "$tag" --clobber "${files[@]}"

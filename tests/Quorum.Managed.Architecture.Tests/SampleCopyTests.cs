@@ -276,8 +276,8 @@ public sealed class SampleCopyTests
         }
     }
 
-    // The times have no meaning, but a case that fails has none. A busy machine needs longer for BenchmarkDotNet's build
-    // than it allows by default.
+    // The times have no meaning, but a case that fails has none. A busy machine needs longer for BenchmarkDotNet's
+    // build than it allows by default.
     private static async Task<string> MeasureAsync(string harness, string options)
     {
         string run = $"cd \"$0\" && dotnet run -c Release {options} --buildTimeout {(int)Wait.BuildBound.TotalSeconds}";
