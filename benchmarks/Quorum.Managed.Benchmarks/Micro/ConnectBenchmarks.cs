@@ -9,7 +9,7 @@ namespace Quorum.Managed.Benchmarks.Micro;
 /// Connections one after the other, and the parts of a connect. There are only a few, because the daemon gets slower
 /// with every connection that it has served.
 /// </summary>
-[InvocationCount(1, 1)]
+[InvocationCount(1, 1), WarmupCount(3), IterationCount(12)]
 public class ConnectBenchmarks
 {
     // All connections are made on one thread that has entered the network namespace, so that the thread's start hardly

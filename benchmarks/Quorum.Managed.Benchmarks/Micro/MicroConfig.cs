@@ -12,14 +12,17 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Benchmarks.Micro;
 
-// By default the benchmarks run in this process, which saves a second build, and removes their clusters at its end. A
-// job from an attribute or from --job replaces that default, and each of its processes starts a cluster of its own.
+// The jobs are BenchmarkDotNet's, so each case runs in a process of its own, which starts its own cluster. Only a dry
+// run stays in this process, where all cases share the daemons.
 internal sealed class MicroConfig : ManualConfig
 {
     public MicroConfig(bool dry)
     {
-        Job job = dry ? Job.Dry : Job.Default.WithWarmupCount(3).WithIterationCount(12);
-        AddJob(job.WithToolchain(InProcessEmitToolchain.Default).AsDefault());
+        if (dry)
+        {
+            AddJob(Job.Dry.WithToolchain(InProcessEmitToolchain.Default));
+        }
+
         AddDiagnoser(MemoryDiagnoser.Default);
         AddColumnProvider(DefaultColumnProviders.Instance);
         AddLogger(dry ? NullLogger.Instance : ConsoleLogger.Default);

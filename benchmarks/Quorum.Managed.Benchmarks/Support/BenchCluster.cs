@@ -77,5 +77,13 @@ internal static class BenchCluster
             Progress.Say($"the socket transport is skipped: {e.Message}");
             return e.Message;
         }
+        finally
+        {
+            // This daemon would otherwise run beside those of the micro-benchmarks' processes.
+            if (!IsShared)
+            {
+                DisposeAllAsync().GetAwaiter().GetResult();
+            }
+        }
     }
 }
