@@ -26,10 +26,10 @@ public sealed partial class PoolWaitTests
         "ProcessEnd", "StandardErrorLog",
 
         // They connect or clean up.
-        "ConnectQueue", "CpgMembership", "ElectionConnector", "LeaseGroups",
+        "ConnectQueue", "CpgMembership", "ElectionConnector", "JoinTurn", "LeaseGroups",
 
         // They read what no quorum or term depends on.
-        "ClusterViewReader", "LeaderList", "ServiceFollower", "ServiceFollowers",
+        "ClusterViewReader", "LeaderList", "ServiceFollower", "ServiceFollowers", "SharedLeaderLists",
     ];
 
     private static readonly string[] CallsOutsideLoops =

@@ -31,6 +31,9 @@ internal sealed class CpgService(NodeState node, SimulatedCluster cluster)
     public CpgMember[] MembersOf(string group) =>
         [.. Members.Where(entry => IsSame(entry.Group, group)).Select(static entry => entry.Member)];
 
+    // Measured: a number is taken from the request on, even while the join waits for a ring.
+    public bool HasClient(string group, uint process) => Clients.Any(session => session.Membership == (group, process));
+
     // Delivers to all nodes of the ring, as totem does.
     public void DeliverToRing(Action<CpgService> deliver)
     {
@@ -199,7 +202,7 @@ internal sealed class CpgSession(CpgService service, SimulatorConnection connect
         }
 
         CpgMember self = new(service.Node.Id, join.ProcessId);
-        if (service.MembersOf(join.Group).Contains(self))
+        if (service.MembersOf(join.Group).Contains(self) || service.HasClient(join.Group, join.ProcessId))
         {
             return CorosyncError.Exist;
         }

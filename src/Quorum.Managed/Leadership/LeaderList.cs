@@ -66,7 +66,7 @@ internal sealed class LeaderList(
 
         // With the usual ring buffers, each election would take 3 MB of /dev/shm.
         CpgConnectionOptions options =
-            ServiceOptions.Of<CpgConnectionOptions>(connection) with { HasShortMessages = true };
+            ServiceOptions.Of<CpgConnectionOptions>(connection) with { HasShortMessages = true, IsVisitor = true };
         CpgConnection cpg = await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
         await using (cpg.ConfigureAwait(false))
         {

@@ -108,7 +108,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
     {
         if (id == CpgIterInitRequest.Id)
         {
-            _listed = new(Daemon.Groups.All.OrderBy(static member => member.Group, StringComparer.Ordinal));
+            string group = CpgIterInitRequest.Read(request).Group;
+            _listed = new(Daemon.Groups.All.Where(member => group.Length == 0 || member.Group == group)
+                .OrderBy(static member => member.Group, StringComparer.Ordinal));
             return new CpgIterInitResponse(CorosyncError.Ok, 1).WriteTo(answer);
         }
 
@@ -201,7 +203,18 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
     private CorosyncError Join(CpgJoinRequest request)
     {
-        (_self, JoinAskedAt) = (new GroupMember(request.Group, Daemon.Node.Id, request.ProcessId), Scheduler.Now);
+        GroupMember self = new(request.Group, Daemon.Node.Id, request.ProcessId);
+        if (Daemon.Sessions.OfType<CpgSession>().Any(other => other._self == self && !other.HasEnded))
+        {
+            return CorosyncError.Exist;
+        }
+
+        if (Daemon.Groups.All.Contains(self))
+        {
+            return CorosyncError.TryAgain;
+        }
+
+        (_self, JoinAskedAt) = (self, Scheduler.Now);
         if (request.Group == UserProcess.Candidates)
         {
             (Client.TokenHeard, Client.Joins, Client.Candidate) = (0, Client.Joins + 1, this);

@@ -68,6 +68,9 @@ public sealed record CpgConnectionOptions : CorosyncConnectionOptions
     // The group is shared, but all its members send only short messages. So the smallest rings are enough too.
     internal bool HasShortMessages { get; init; }
 
+    // The connection joins only for one question, and nobody needs its process id. See VisitorNumbers.
+    internal bool IsVisitor { get; init; }
+
     // The connection belongs to a lease, a leader or an observer, and not to a user's group. Those always read their
     // events, and stay safe if corosync loses a message.
     internal bool IsOfLibrary

@@ -46,9 +46,18 @@ internal static class CpgErrors
         CorosyncError.NoSpace,
         0,
         IpcStage.Request,
-        $"The group {group} has {members} members, and corosync can crash with more than {CpgConnection.MaxMembers}. "
+        $"The group {group} has {members} members{(members > CpgConnection.MaxMembers ? " or more" : "")}, and "
+        + $"corosync can crash with more than {CpgConnection.MaxMembers}. "
         + "This process stayed out, and the connection is closed. Spread the processes over several groups, "
         + "or let one process a node join.");
+
+    public static QuorumException Crowded(string group, int members) => new(
+        CorosyncError.TryAgain,
+        Errno.ETIMEDOUT,
+        IpcStage.Request,
+        $"The group {group} has {members} of at most {CpgConnection.MaxMembers} members, and other questions from this "
+        + "node did not leave it in time. Ask less often. If 'corosync-cpgtool' shows that they never leave, see "
+        + "docs/troubleshooting.md.");
 
     public static QuorumException NumberTaken(string group, uint process) => new(
         CorosyncError.Exist,

@@ -6,12 +6,22 @@ namespace Quorum.Managed;
 // Lists the groups with an iterator of the daemon, which has them ordered by group.
 internal static class CpgGroupList
 {
-    public static async ValueTask<IReadOnlyList<CpgGroup>> ReadAsync(CpgConnection connection, CallMode mode)
+    public static ValueTask<IReadOnlyList<CpgGroup>> ReadAsync(CpgConnection connection, CallMode mode) =>
+        ReadAsync(connection, new(members: true), mode);
+
+    // Safe for a group of any size. The order is that of the daemon's own lists: by node and process.
+    public static async ValueTask<IReadOnlyList<CpgMember>> ReadMembersAsync(
+        CpgConnection connection, string group, CallMode mode) =>
+        (await ReadAsync(connection, new(group), mode).ConfigureAwait(false)).SelectMany(static one => one.Members)
+            .OrderBy(static member => (member.NodeId.Value, member.ProcessId)).ToArray();
+
+    private static async ValueTask<IReadOnlyList<CpgGroup>> ReadAsync(
+        CpgConnection connection, CpgIterInitRequest request, CallMode mode)
     {
         connection.ThrowIfDisposed();
         ulong iterator = (await Cleanup<CpgIterFinalizeRequest, StatusResponse>
             .BeginAsync<CpgIterInitRequest, CpgIterInitResponse>(
-                connection, new(members: true), static late => new(late.Handle), mode)
+                connection, request, static late => new(late.Handle), mode)
             .ConfigureAwait(false)).Handle;
         List<(string Name, List<CpgMember> Members)> groups = [];
         try

@@ -29,7 +29,7 @@ internal sealed class ClaimObstacle(
             }
 
             leaders = await group
-                .GetMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false);
+                .GetFewMembersAsync(ElectionGroups.NamedByPacemaker(name), cancellationToken).ConfigureAwait(false);
         }
         catch (QuorumException e) when (e is not QuorumConnectionClosedException)
         {

@@ -40,7 +40,7 @@ internal sealed class GroupLookup : IDisposable
                 // corosync reports each new ring even to a connection without a group, and stores what is not read.
                 _ = connection.Dispatch(DispatchFlags.All, stop);
                 LocalNodeId = connection.LocalNodeId;
-                return connection.GetMembersAsync(group, stop);
+                return connection.GetFewMembersAsync(group, stop);
             },
             cancellationToken,
             mayBeLate: true);

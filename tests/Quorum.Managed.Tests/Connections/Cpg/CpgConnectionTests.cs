@@ -17,7 +17,6 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
     {
         CpgMember self = new(new NodeId(1), 7);
         byte[] group = Encoding.UTF8.GetBytes("group");
-        byte[] members = Bytes(new CpgMembershipResponse(CorosyncError.Ok, [self]).WriteTo);
         byte[] down = Bytes(destination =>
             new CpgChangedEvent(group, [], [self with { Reason = CpgReason.NodeDown }], []).WriteTo(destination));
         byte[] message = Bytes(destination =>
@@ -26,9 +25,9 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
             () => CpgConnection.ConnectAsync(WithLimits(new CpgConnectionOptions()) with { ProcessId = 7 }),
             [
                 [Bytes(new CpgLocalGetResponse(CorosyncError.Ok, self.NodeId).WriteTo)],
-                [Bytes(new CpgMembershipResponse(CorosyncError.Ok, []).WriteTo)],
-                [Status(CpgJoinRequest.Id)],
-                [down, message, members],
+                .. Members(),
+                [down, message, Status(CpgJoinRequest.Id)],
+                .. Members(7),
             ],
             async connection =>
             {
@@ -50,7 +49,7 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         () => ConnectAsync(),
         [
             [Bytes(new CpgLocalGetResponse(CorosyncError.Ok, new NodeId(1)).WriteTo)],
-            [Members()],
+            .. Members(),
             [Status(CpgJoinRequest.ResponseId, (int)CorosyncError.Access)],
         ],
         async connection =>
@@ -177,12 +176,10 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         Task<RawPeer> joined = Daemon.ServeAsync(next =>
         {
             AcceptClient(next);
-            _ = next.ReadRequest();
-            next.Respond(Members());
+            List(next);
             number = CpgJoinRequest.Read(next.ReadRequest()).ProcessId;
             next.Respond(Status(CpgJoinRequest.Id));
-            _ = next.ReadRequest();
-            next.Respond(Members(number));
+            List(next, number);
         });
         using CpgConnection third = await ConnectAsync();
         await third.JoinAsync("again");
@@ -233,8 +230,24 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         peer.WaitClosed();
     }
 
-    private static byte[] Members(params uint[] processes) => Bytes(new CpgMembershipResponse(
-        CorosyncError.Ok, [.. processes.Select(static process => new CpgMember(new NodeId(1), process))]).WriteTo);
+    // The answers to the requests of an iterator.
+    private static byte[][][] Members(params uint[] processes) =>
+    [
+        [Bytes(new CpgIterInitResponse(CorosyncError.Ok, 1).WriteTo)],
+        .. processes.Select(static byte[][] (process) =>
+            [Bytes(new CpgIterNextResponse(CorosyncError.Ok, "group", new(new NodeId(1), process)).WriteTo)]),
+        [Bytes(new CpgIterNextResponse(CorosyncError.NoSections).WriteTo)],
+        [Status(CpgIterFinalizeRequest.ResponseId)],
+    ];
+
+    private static void List(RawPeer peer, params uint[] processes)
+    {
+        foreach (byte[][] step in Members(processes))
+        {
+            _ = peer.ReadRequest();
+            peer.Respond(step[0]);
+        }
+    }
 
     private ValueTask<CpgConnection> ConnectAsync(TimeSpan? timeout = null) => CpgConnection.ConnectAsync(
         WithLimits(new CpgConnectionOptions()) with { RequestTimeout = timeout ?? Wait.Bound });
@@ -244,13 +257,13 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
     private Task<RawPeer> ServeUntilEndAsync(TaskCompletionSource asked) => Daemon.ServeAsync(peer =>
     {
         AcceptClient(peer);
-        _ = peer.ReadRequest();
-        peer.Respond(Members());
+        List(peer);
         _ = peer.ReadRequest();
         peer.Respond(Status(CpgJoinRequest.Id));
-        while (peer.ReadRequest()[0] != CpgLeaveRequest.Id)
+        byte[][][] list = Members();
+        for (int step = 0; peer.ReadRequest()[0] != CpgLeaveRequest.Id; step++)
         {
-            peer.Respond(Members());
+            peer.Respond(list[step % list.Length][0]);
             _ = asked.TrySetResult();
         }
     });

@@ -31,13 +31,14 @@ public sealed class CpgGhostTests() : ServiceFixture("cpg")
                     Changed([One, Two, Ghost], joined: [Ghost]),
                     Ring(1, 2),
                     Changed([One, Ghost], left: [Two]),
-                    Members(0),
+                    RawPeer.Response(9, 32, 1),
                 ],
-                [Members(0)],
+                [RawPeer.Response(10, 168, (int)CorosyncError.NoSections)],
+                [Status(11)],
             ],
             connection =>
             {
-                Assert.That(connection.GetMembers("nobody"), Is.Empty);
+                Assert.That(connection.GetGroups(), Is.Empty);
                 Assert.That(connection.Dispatch(DispatchFlags.All), Is.EqualTo(5));
                 return Task.CompletedTask;
             });
@@ -57,6 +58,4 @@ public sealed class CpgGhostTests() : ServiceFixture("cpg")
         NodeId[] members = [.. nodes.Select(static node => new NodeId(node))];
         return message[..new CpgRingEvent(new RingId(new NodeId(1), 1), members).WriteTo(message)];
     }
-
-    private static byte[] Members(int count) => RawPeer.Response(3, 9248, 1).Put(24, count);
 }

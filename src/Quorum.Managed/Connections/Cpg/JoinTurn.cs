@@ -1,0 +1,73 @@
+using Quorum.Managed.Ipc;
+
+namespace Quorum.Managed;
+
+// A place in the queue of this process's joins to one group of one daemon. The daemon lists a member only when the ring
+// has delivered its join, which takes seconds after a node has failed. Joins that waited together would all find room
+// in the group, so only one is under way at a time.
+//
+// A SemaphoreSlim would not do: it serves blocking callers first, and its timeout needs a real timer. Thread-safe.
+internal sealed class JoinTurn : IDisposable
+{
+    private static readonly Lock QueuesLock = new();
+    private static readonly Dictionary<(IpcAddress, PeerCredentials, string), JoinQueue> Queues = [];
+
+    private readonly TaskCompletionSource _come = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly (IpcAddress, PeerCredentials, string) _key;
+    private readonly JoinQueue _queue;
+    private readonly LinkedListNode<JoinTurn> _place;
+
+    public JoinTurn(CpgConnection connection, string group)
+    {
+        _key = (connection.Address, connection.Daemon, group);
+        lock (QueuesLock)
+        {
+            _queue = Queues[_key] = Queues.GetValueOrDefault(_key) ?? new JoinQueue();
+            _place = _queue.Turns.AddLast(this);
+            _queue.CallFirst();
+        }
+    }
+
+    public bool HasCome => _come.Task.IsCompleted;
+
+    // Grows with each join of this queue that has got its answer, and so shows that the daemon works.
+    public int Answers => Volatile.Read(ref _queue.Answers);
+
+    public void NoteAnswer() => Interlocked.Increment(ref _queue.Answers);
+
+    // Returns when the turn has come, the time is over or the call is cancelled.
+    public async ValueTask WaitAsync(TimeSpan time, CallMode mode)
+    {
+        if (mode.IsBlocking)
+        {
+            _ = _come.Task.Wait(time, CancellationToken.None);
+        }
+        else
+        {
+            await _come.Task.WaitAsync(time, TimeProvider.System, mode.CancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (QueuesLock)
+        {
+            _queue.Turns.Remove(_place);
+            _queue.CallFirst();
+            if (_queue.Turns.Count == 0)
+            {
+                _ = Queues.Remove(_key);
+            }
+        }
+    }
+
+    private sealed class JoinQueue
+    {
+        public int Answers;
+
+        public LinkedList<JoinTurn> Turns { get; } = new();
+
+        public void CallFirst() => _ = Turns.First?.Value._come.TrySetResult();
+    }
+}
