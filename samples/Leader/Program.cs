@@ -1,6 +1,7 @@
 // Run this on each node. One of the processes does the work.
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
@@ -10,7 +11,7 @@ builder.Services.AddLeaderElection("billing", static settings => settings.LeaseD
 builder.Services.AddHostedService<Invoices>();
 await builder.Build().RunAsync();
 
-internal sealed class Invoices(ILeaderElection election) : LeaderBackgroundService(election)
+internal sealed class Invoices(ILeaderElection election, ILogger<Invoices> log) : LeaderBackgroundService(election)
 {
     private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(100);
 
@@ -20,8 +21,18 @@ internal sealed class Invoices(ILeaderElection election) : LeaderBackgroundServi
         {
             // Waits only if this process has not heard from the others for a while. The end of the term ends the wait.
             await term.WaitForTimeAsync(LongestStep);
-            // Send the token with each write, and let the store refuse a token lower than one it has seen.
-            Console.WriteLine($"A step with token {term.FencingToken}");
+            try
+            {
+                // Send the token with each write, and let the store refuse a token lower than one it has seen.
+                Console.WriteLine($"A step with token {term.FencingToken}");
+            }
+            catch (Exception error) when (!lost.IsCancellationRequested)
+            {
+                // Without this, one bad record would end this process, and then each next leader that meets it.
+                log.LogError(error, "A step has failed");
+            }
+
+            // Pause after an error too, or the loop would spin.
             await Task.Delay(TimeSpan.FromSeconds(1), lost);
         }
     }

@@ -21,7 +21,8 @@ namespace Quorum.Managed.Hosting;
 /// <c>since</c> is the time at which the leader was elected, or at which Pacemaker started the leader resource.
 /// </description></item>
 /// <item><description>
-/// <c>error</c> is the message of a current failure, such as a lost connection to corosync.
+/// <c>error</c> is the message of a current failure, such as a lost connection to corosync, or an exception with which
+/// this process has left the election.
 /// </description></item>
 /// </list>
 /// <para>In each text, a control character is replaced with a question mark.</para>
@@ -47,6 +48,7 @@ public sealed class LeaderHealthCheck : IHealthCheck
         bool hasStopped = !leads && _election is LeaderElection { HoldsElectedTerm: true };
         LeaderInfo? leader = hasStopped ? null : _election.Leader;
         Exception? error = _election.Error;
+        bool hasLeft = error is LeftElectionException;
 
         // That a term has ended, or that none begins, is no failure of this process.
         error = error is null or NotLeadingException ? null : Shorten(error);
@@ -71,6 +73,7 @@ public sealed class LeaderHealthCheck : IHealthCheck
         string text = leads ? $"This process leads {_election.Name}."
             : leader is not null ? $"{node} leads {_election.Name}."
             : $"Nobody is known to lead {_election.Name}.";
+        text += hasLeft ? " This process has left the election after an exception." : "";
         HealthStatus status = leads || leader is not null ? HealthStatus.Healthy : context.Registration.FailureStatus;
         return Task.FromResult(new HealthCheckResult(status, text, error, data));
     }

@@ -3,6 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Quorum.Managed.Testing;
+using Quorum.Managed.Tests;
+using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Hosting.Tests;
 
@@ -53,6 +55,47 @@ public sealed class FailingHealthCheckTests
         HealthReportEntry entry = (await CheckAsync()).Entries.Values.Single();
         Assert.That(entry.Status, Is.EqualTo(HealthStatus.Unhealthy));
         Assert.That(entry.Description, Does.Contain(call));
+    }
+
+    [Test]
+    public async Task Process_that_has_left_through_an_exception_says_so_until_it_is_a_candidate_again()
+    {
+        FakeLeaderSource source = new();
+        await using LeaderElection election = new("billing", null, null, (_, _, _) => source) { Observes = false };
+        _services.AddKeyedSingleton<ILeaderElection>("billing", election).AddHealthChecks().AddLeader("billing");
+        FormatException bad = new("a bad record");
+        _ = source.Give(1);
+        Task failing = election.RunWhileLeaderAsync((_, _) => throw bad);
+        await Assert.CatchAsync<FormatException>(() => Wait.ForAsync(failing));
+
+        Assert.That(election.Error?.InnerException, Is.SameAs(bad));
+        HealthReportEntry entry = (await CheckAsync()).Entries.Values.Single();
+        Assert.That(entry.Description, Does.EndWith("This process has left the election after an exception."));
+        Assert.That(entry.Data["error"], Does.Contain("has left the election 'billing'").And.Contain("a bad record"));
+
+        using CancellationTokenSource stop = new();
+        Task again = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, null, stop.Token);
+        Assert.That(election.Error, Is.Null);
+        await stop.CancelAsync();
+        await Assert.CatchAsync<OperationCanceledException>(() => again);
+        Assert.That(election.Error, Is.Null);
+    }
+
+    [Test]
+    public async Task Process_whose_other_work_continues_has_not_left()
+    {
+        FakeLeaderSource source = new();
+        await using LeaderElection election = new("billing", null, null, (_, _, _) => source) { Observes = false };
+        TaskCompletionSource done = new();
+        Task other = election.RunWhileLeaderAsync((_, _) => done.Task);
+        Task failing = election.RunWhileLeaderAsync(static (_, _) => throw new FormatException());
+        _ = source.Give(1);
+        await Assert.CatchAsync<FormatException>(() => Wait.ForAsync(failing));
+
+        Assert.That(election.Error, Is.Null);
+        done.SetResult();
+        await Wait.ForAsync(other);
+        Assert.That(election.Error, Is.Null);
     }
 
     private async Task<HealthReport> CheckAsync()

@@ -52,6 +52,11 @@ public interface ILeaderElection
     /// <see cref="RunWhileLeaderAsync"/>. It remains until this process leads again or another leader is known.
     /// </para>
     /// <para>
+    /// If the last running call of <see cref="RunWhileLeaderAsync"/> has ended with an exception, this process is no
+    /// longer a candidate. The error then says so, even while another process leads, and has that exception as its
+    /// <see cref="Exception.InnerException"/>. It remains until you call that method again.
+    /// </para>
+    /// <para>
     /// Giving up leadership on purpose is not an error. That includes resigning, letting your work finish, and
     /// cancelling it yourself.
     /// </para>

@@ -24,6 +24,17 @@ internal sealed class RunningLeaderships
         }
     }
 
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _leading.Count + _stopping.Count == 0;
+            }
+        }
+    }
+
     private LinkedListNode<Leadership>? Newest
     {
         get
