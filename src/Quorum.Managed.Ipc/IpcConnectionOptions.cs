@@ -76,6 +76,12 @@ public sealed record IpcConnectionOptions
     // Whether parent and child of fork(2) may take turns with the events. It costs a system call for each event.
     internal bool SharesEvents { get; init; }
 
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"IpcConnectionOptions {{ Addresses = {ListText.Of(Addresses)}, ConnectTimeout = {ConnectTimeout}, "
+        + $"MaxMessageSize = {MaxMessageSize}, SharedMemoryDirectory = {SharedMemoryDirectory}, "
+        + $"WaitStrategy = {WaitStrategy}, AdditionalTrustedUids = {ListText.Of(AdditionalTrustedUids)} }}";
+
     internal void Validate()
     {
         if (Addresses is null || Addresses.Count == 0)

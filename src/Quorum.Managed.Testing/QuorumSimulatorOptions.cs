@@ -100,6 +100,13 @@ public sealed record QuorumSimulatorOptions
     // Changes the messages before they are sent. Defaults to null: they are sent as they are.
     internal IOutgoingMessages? Outgoing { get; init; }
 
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"QuorumSimulatorOptions {{ Cluster = {ListText.Of(Cluster?.Nodes)}, Node = {Node}, Transport = {Transport}, "
+        + $"Address = {Address}, MinimumMaxMessageSize = {MinimumMaxMessageSize}, "
+        + $"AllowedUserIds = {ListText.Of(AllowedUserIds)}, AllowedGroupIds = {ListText.Of(AllowedGroupIds)}, "
+        + $"TokenTimeout = {TokenTimeout}, TimeProvider = {TimeProvider?.GetType().Name} }}";
+
     internal void Validate()
     {
         if (Transport is not (IpcConnectionType.SharedMemory or IpcConnectionType.Socket))

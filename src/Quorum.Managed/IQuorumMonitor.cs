@@ -94,6 +94,9 @@ public interface IQuorumMonitor
     /// </exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="step"/> is negative.</exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
+    /// <exception cref="ObjectDisposedException">
+    /// The monitor was disposed, and <paramref name="quorumLost"/> was not cancelled.
+    /// </exception>
     /// <remarks>
     /// On a healthy cluster, the method returns immediately. While this node has no lease, it keeps waiting.
     /// </remarks>

@@ -17,6 +17,41 @@ public sealed partial class JsonTests
         .Concat([typeof(Leadership), typeof(QuorumExplanation), typeof(QuorumForecast), typeof(CfgNodeStatus)])
         .Concat([typeof(VoteQuorumInfo), typeof(SimulatedView)]);
 
+    private static IEnumerable<object> Examples()
+    {
+        (NodeId node, RingId ring) = (new(2), new(new(1), 9));
+        CpgMember member = new(node, 7, CpgReason.Join);
+        return
+        [
+            new CpgMessage(member, "hello"u8.ToArray()), new CpgGroupChanged([member], [member], [member]),
+            new CpgGroup("group", [member]), new VoteQuorumExpectedVotesChanged(5, 3),
+            new VoteQuorumChanged(5, true, [default(VoteQuorumNode) with { Id = node }]),
+            CmapValue.Of(7u), CmapValue.FromBytes(CmapValueType.Binary, [1, 2]),
+            new CmapKey("key", CmapValueType.U8, 1),
+            new CfgNodeStatus(node, true, true, true, [new(1, true, true, 1400, "from", "to", true)]),
+            new ClusterView { LocalNode = node, RingId = ring, Nodes = [new() { Id = node, Addresses = ["address"] }] },
+            new LeaderInfo("billing", node, LeaderSource.Election) { Value = "value", NodeName = "two" },
+        ];
+    }
+
+    // Hangfire and others store their arguments with it.
+    [TestCaseSource(nameof(Examples))]
+    public void Value_keeps_its_content_in_Newtonsoft_Json(object value)
+    {
+        string text = Newtonsoft.Json.JsonConvert.SerializeObject(value);
+        object? read = Newtonsoft.Json.JsonConvert.DeserializeObject(text, value.GetType());
+        Assert.That(JsonSerializer.Serialize(read), Is.EqualTo(JsonSerializer.Serialize(value)));
+    }
+
+    [Test]
+    public void List_of_nodes_is_written_by_Newtonsoft_Json_and_never_read_as_empty()
+    {
+        string text = Newtonsoft.Json.JsonConvert.SerializeObject(new QuorumChanged(true, default, [new NodeId(2)]));
+        Assert.That(text, Does.Contain("\"Members\":[{\"Value\":2}]"));
+        Assert.Catch<Newtonsoft.Json.JsonException>(
+            () => Newtonsoft.Json.JsonConvert.DeserializeObject<QuorumChanged>(text));
+    }
+
     [Test]
     public async Task Snapshot_has_its_names_and_in_an_outage_its_error([Values] bool isGenerated)
     {

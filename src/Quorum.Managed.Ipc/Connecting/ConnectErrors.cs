@@ -69,8 +69,9 @@ internal static class ConnectErrors
                 $"The socket {address} cannot be reached: permission denied.",
                 "Check the permissions of the socket and of the directories above it."),
             (Errno.EMFILE or Errno.ENFILE, _) => (
-                $"No socket could be opened for {address}: this process has reached its limit of open files.",
-                IpcErrors.RaiseFileLimit),
+                $"No socket could be opened for {address}: {(errno == Errno.EMFILE ? "this process" : "the machine")} "
+                    + "has reached its limit of open files.",
+                IpcErrors.RaiseFileLimitFor(errno)),
             _ => ($"Connecting to {address} failed: {cause.Message}", (string?)null),
         };
         return new IpcException(IpcStage.Connect, errno, problem, remedy, cause);
@@ -223,8 +224,9 @@ internal static class ConnectErrors
         (string problem, string? remedy) = errno switch
         {
             Errno.EACCES => (
-                "refused this process: its uid and gid, as the daemon sees them, are not allowed.",
-                AllowTheUser()),
+                "refused this process: permission denied.",
+                $"Usually its uid and gid, as the daemon sees them, are not allowed. {AllowTheUser()} If the user is "
+                    + "allowed already, corosync may lack the capability CAP_DAC_OVERRIDE."),
             Errno.EAGAIN => (
                 "is still starting and does not take connections yet.",
                 "Try again, or give a longer connect timeout."),
@@ -233,6 +235,7 @@ internal static class ConnectErrors
                 "Enlarge it where the daemon runs (mount -o remount,size=; docker run --shm-size if corosync itself is "
                     + "in a container)"
                     + (hasFixedSize ? ". " : $", or ask for smaller rings ({IpcOptionNames.MaxMessageSize}). ")
+                    + (errno == Errno.ENOMEM ? "The daemon may also have run out of memory. " : "")
                     + FindLeftFiles),
             Errno.ENOENT or Errno.ENOTDIR => (
                 "has no /dev/shm, where a connection's files would be.",

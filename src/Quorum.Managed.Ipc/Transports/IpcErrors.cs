@@ -8,6 +8,10 @@ internal static class IpcErrors
     // Begins the sentence of a timeout that says what became of the request. It ends at the next full stop.
     public const string RequestWas = " The request was ";
 
+    // ENFILE is the limit of the whole machine, where that of the process cannot help.
+    public static string RaiseFileLimitFor(int errno) =>
+        errno == Errno.ENFILE ? "Raise the machine's limit (sysctl fs.file-max) or close files." : RaiseFileLimit;
+
     public static IpcClosedException Gone(IpcStage stage) => new(
         stage, Errno.ENOTCONN, "The daemon closed the connection, or died.", IpcOptionNames.Reconnect);
 

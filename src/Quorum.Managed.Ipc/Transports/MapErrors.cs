@@ -64,15 +64,15 @@ internal static class MapErrors
                     + "A read-only root file system (--read-only) does no harm."),
             Errno.ENOENT => (
                 "does not exist here.",
-                "This process does not see the daemon's /dev/shm: share the host's /dev/shm with this container "
+                "This process may not see the daemon's /dev/shm: share the host's /dev/shm with this container "
                     + "(docker run -v /dev/shm:/dev/shm, or --ipc=host), or set "
                     + $"{IpcOptionNames.SharedMemoryDirectory} to the path where it is mounted (now {directory})."),
             Errno.EACCES or Errno.EPERM => (
                 "cannot be opened: permission denied.",
-                "The file belongs to the uid that the daemon saw for this process: "
-                    + "check user namespaces and security modules."),
+                "The file should belong to the uid that the daemon saw for this process. If it is root's, corosync "
+                    + "may lack the capability CAP_CHOWN. Otherwise check user namespaces and security modules."),
             Errno.EMFILE or Errno.ENFILE => (
-                "cannot be opened: the limit of open files is reached.", IpcErrors.RaiseFileLimit),
+                "cannot be opened: the limit of open files is reached.", IpcErrors.RaiseFileLimitFor(errno)),
             _ => (
                 "cannot be mapped: "
                     + (cause?.Message ?? string.Create(Invariant.Numbers, $"errno {errno}")),
@@ -98,7 +98,7 @@ internal static class MapErrors
                 "Try again: the daemon chooses a new name for each connection."),
             Errno.EMFILE or Errno.ENFILE => (
                 $"The datagram sockets for {address} could not be opened: the limit of open files is reached.",
-                IpcErrors.RaiseFileLimit),
+                IpcErrors.RaiseFileLimitFor(errno)),
             _ when files => (
                 $"The datagram sockets {name} for {address} could not be set up: {cause.Message}", MountWritable),
             Errno.ECONNREFUSED => (

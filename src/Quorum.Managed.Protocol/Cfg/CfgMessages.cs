@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 
 namespace Quorum.Managed.Protocol.Cfg;
 
@@ -159,6 +160,14 @@ public readonly record struct GetNodeAddressesResponse(
         writer.UInt32(CfgLayout.Addresses.Family, family);
         writer.UInt32(CfgLayout.Addresses.Count, (uint)count);
         return writer.Length;
+    }
+
+    // For the generated ToString, which would show only the type of the list.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        _ = builder.Append(
+            WireText.Numbers, $"Error = {Error}, Addresses = [{string.Join(", ", Addresses ?? [])}]");
+        return true;
     }
 }
 
@@ -419,6 +428,14 @@ public readonly record struct RingStatusResponse(
     private static int NameAt(int link) => CfgLayout.RingStatus.Names + (CfgLayout.RingStatus.NameCapacity * link);
 
     private static int StateAt(int link) => CfgLayout.RingStatus.States + (CfgLayout.RingStatus.StateCapacity * link);
+
+    // For the generated ToString, which would show only the type of the list.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        _ = builder.Append(
+            WireText.Numbers, $"Error = {Error}, Links = [{string.Join(", ", Links ?? [])}]");
+        return true;
+    }
 }
 
 /// <summary>

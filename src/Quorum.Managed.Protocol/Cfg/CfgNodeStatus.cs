@@ -20,7 +20,13 @@ namespace Quorum.Managed.Protocol;
 /// <para>Source: corosync_cfg_node_status_get(3), protocol-docs/cfg.md, "NODESTATUSGET".</para>
 /// </remarks>
 public sealed record CfgNodeStatus(
-    NodeId NodeId, bool IsReachable, bool IsRemote, bool IsExternal, IReadOnlyList<CfgLink> Links);
+    NodeId NodeId, bool IsReachable, bool IsRemote, bool IsExternal, IReadOnlyList<CfgLink> Links)
+{
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"CfgNodeStatus {{ NodeId = {NodeId}, IsReachable = {IsReachable}, IsRemote = {IsRemote}, "
+        + $"IsExternal = {IsExternal}, Links = [{string.Join(", ", Links ?? [])}] }}";
+}
 
 /// <summary>The state of one network link from the local node to a node of the cluster.</summary>
 /// <param name="Number">The link's number, from 0 to 7.</param>

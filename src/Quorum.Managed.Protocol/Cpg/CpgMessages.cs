@@ -388,6 +388,14 @@ public readonly record struct CpgMembershipResponse(CorosyncError Error, IReadOn
         CpgMembers.Write(writer, CpgLayout.Membership.Members, members);
         return writer.Length;
     }
+
+    // For the generated ToString, which would show only the type of the list.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        _ = builder.Append(
+            WireText.Numbers, $"Error = {Error}, Members = [{string.Join(", ", Members ?? [])}]");
+        return true;
+    }
 }
 
 /// <summary>

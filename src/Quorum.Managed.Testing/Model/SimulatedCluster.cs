@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Testing;
@@ -341,6 +343,15 @@ public readonly record struct SimulatedNode(NodeId Id, int Votes = 1)
     /// </summary>
     /// <remarks>They correspond to a node's <c>ring0_addr</c> to <c>ring7_addr</c> in corosync.conf(5).</remarks>
     public IReadOnlyList<IPAddress>? Addresses { get; init; }
+
+    // For the generated ToString, which would show only the type of the list.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        _ = builder.Append(
+            Invariant.Numbers,
+            $"Id = {Id}, Votes = {Votes}, Name = {Name}, Addresses = {ListText.Of(Addresses)}");
+        return true;
+    }
 }
 
 /// <summary>

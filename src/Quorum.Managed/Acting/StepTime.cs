@@ -55,9 +55,19 @@ internal static class StepTime
         IQuoratePeriods? periods = monitor as IQuoratePeriods;
         return WaitAsync(
             step,
-            () => monitor.LeaseRemaining,
+            () => monitor.LeaseRemaining ?? ThrowIfStopped(monitor, cancellationToken),
             () => periods?.Period?.Period.MinRemaining,
             periods?.Time ?? TimeProvider.System,
             cancellationToken);
+    }
+
+    // A monitor that was disposed never has a lease again. The token is checked last, so that work which the disposal
+    // has cancelled ends with that cancellation.
+    private static TimeSpan? ThrowIfStopped(IQuorumMonitor monitor, CancellationToken cancellationToken)
+    {
+        bool isStopped = monitor.Current.UnknownReason == QuorumUnknownReason.Stopped;
+        cancellationToken.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(isStopped, monitor);
+        return null;
     }
 }

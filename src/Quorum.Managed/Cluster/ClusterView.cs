@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -160,6 +161,13 @@ public sealed record ClusterView
             return await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"ClusterView {{ Taken = {Taken}, ClusterName = {ClusterName}, Transport = {Transport}, "
+        + $"LocalNode = {LocalNode}, Quorate = {Quorate}, QuorumType = {QuorumType}, RingId = {RingId}, "
+        + $"Votes = {Votes}, Nodes = {ListText.Of(Nodes)}, Parts = {ListText.Of(Parts)}, "
+        + $"Missing = {ListText.Of(Missing.Select(static part => part.Kind))} }}";
 }
 
 /// <summary>An immutable description of one node in a <see cref="ClusterView"/>.</summary>
@@ -227,6 +235,12 @@ public sealed record ClusterNode
 
     // For an absent node: why no link to it can work, if this machine's kernel knows a reason.
     internal LinkFault? LinkFault { get; init; }
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"ClusterNode {{ Id = {Id}, IsLocal = {IsLocal}, Name = {Name}, Addresses = {ListText.Of(Addresses)}, "
+        + $"Votes = {Votes}, VoteFlags = {VoteFlags}, State = {State}, IsReachable = {IsReachable}, "
+        + $"Links = {ListText.Of(Links)} }}";
 }
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
@@ -110,6 +111,20 @@ public record CorosyncConnectionOptions
 
     // Whether parent and child of fork(2) may take turns with the events, as with libquorum.
     internal bool SharesEvents { get; init; }
+
+    /// <summary>Appends the options to the text that <see cref="ToString"/> returns.</summary>
+    /// <param name="builder">The text so far.</param>
+    /// <returns>Always <see langword="true"/>.</returns>
+    protected virtual bool PrintMembers(StringBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        _ = builder.Append(
+            Invariant.Numbers,
+            $"Endpoint = {Endpoint}, ConnectTimeout = {ConnectTimeout}, RequestTimeout = {RequestTimeout}, "
+            + $"MaxMessageSize = {MaxMessageSize}, SharedMemoryDirectory = {SharedMemoryDirectory}, "
+            + $"AdditionalTrustedUids = {ListText.Of(AdditionalTrustedUids)}, WaitStrategy = {WaitStrategy}");
+        return true;
+    }
 
     // The layer that uses the other options checks them.
     internal virtual void Validate()

@@ -13,14 +13,14 @@ public sealed class HandshakeErrorTests : ErrorTableFixture
     public void Starting() => ExpectRaw(
         TimeSpan.FromSeconds(2), peer => peer.Send(RawPeer.Refusal(-Errno.EAGAIN)), "still starting");
 
-    [Row("The daemon at … refused this process: its uid and gid, as the daemon sees them, are not allowed.")]
+    [Row("The daemon at … refused this process: permission denied.")]
     public async Task Uid_refused()
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync();
         Expect(() => ConnectAsNobody(cluster.Node(1), []), "uid and gid", "uidgid");
     }
 
-    [Row("The daemon at … refused this process: its uid and gid, as the daemon sees them, are not allowed.")]
+    [Row("The daemon at … refused this process: permission denied.")]
     public async Task Group_supplementary_only()
     {
         CorosyncCluster cluster = await SharedClusters.GetAsync();

@@ -23,7 +23,7 @@ public sealed class GroupSafeguardTests : SimulatorFixture
 
         QuorumException error = (await Assert.CatchAsync<QuorumException>(SendAsync))!;
         Assert.That((error.Error, error.IsTransient), Is.EqualTo((CorosyncError.NoSpace, false)));
-        Assert.That(error.Message, Does.Contain("ReadNotificationsAsync"));
+        Assert.That(error.Message, Does.Contain("ReadNotificationsAsync").And.Contain("DispatchFlags.All"));
         Assert.That(member.GetMembers(Name), Has.Count.EqualTo(1));
         await Assert.CatchAsync<QuorumException>(SendAsync);
 

@@ -32,4 +32,24 @@ public sealed class ImplicitStartTests : MonitorFixture
 
         Assert.That(Monitor.Current.UnknownReason, Is.EqualTo(QuorumUnknownReason.NotStarted));
     }
+
+    [Test]
+    public async Task Wait_for_a_lease_ends_when_its_monitor_is_disposed([Values] bool isDisposedFirst)
+    {
+        QuorumMonitor monitor = new(new() { Assurance = QuorumAssurance.Leased }, Time, Daemon.ConnectAsync);
+        await (isDisposedFirst ? monitor.DisposeAsync() : default);
+        Task waiting = WaitAsync();
+
+        await monitor.DisposeAsync();
+        await Wait.UntilAsync(
+            () =>
+            {
+                Time.Advance(TimeSpan.FromMilliseconds(10));
+                return waiting.IsCompleted;
+            },
+            "the end of the wait");
+        await Assert.CatchAsync<ObjectDisposedException>(() => waiting);
+
+        async Task WaitAsync() => await monitor.WaitForLeaseAsync(TimeSpan.Zero, CancellationToken.None);
+    }
 }

@@ -32,8 +32,8 @@ internal static class CpgErrors
         IpcStage.Request,
         $"Nothing was sent, because this connection has sent about {limit / 1_000_000} MB without reading. A member "
         + "gets its own messages back, and corosync keeps them in its memory until they are read. Read while you send, "
-        + "even if only to discard: await foreach (var _ in connection.ReadNotificationsAsync()) { }, or Dispatch. "
-        + "The connection stays usable.");
+        + "even if only to discard: await foreach (var _ in connection.ReadNotificationsAsync()) { }, or "
+        + "Dispatch(DispatchFlags.All). Read all that waits, and not just one event. The connection stays usable.");
 
     public static QuorumException LosesMessages() => new(
         CorosyncError.NotSupported,

@@ -1,3 +1,4 @@
+using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -8,4 +9,9 @@ namespace Quorum.Managed;
 /// NUL character, as in <c>"crmd\0"</c>.
 /// </param>
 /// <param name="Members">The processes in the group, on all nodes of the cluster's current membership.</param>
-public sealed record CpgGroup(string Name, IReadOnlyList<CpgMember> Members);
+public sealed record CpgGroup(string Name, IReadOnlyList<CpgMember> Members)
+{
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"CpgGroup {{ Name = {Name}, Members = {ListText.Of(Members)} }}";
+}
