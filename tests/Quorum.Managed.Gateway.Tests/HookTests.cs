@@ -237,12 +237,12 @@ public sealed class HookTests : SimulatedFixture
     [Test]
     public async Task Command_is_killed_at_its_limit_with_its_children_and_the_next_one_runs()
     {
-        // The shell becomes the second sleep, so that its child is killed last.
+        // The child leaves the process group.
         await using GatewayProcess gateway = await StartLiveAsync(
             "--on-change-timeout",
             "15s",
             "--on-change",
-            $"sleep 1000 & echo $QUORUM_STATE $! >>{Told}; exec sleep 1000");
+            $"setsid sleep 1000 & echo $QUORUM_STATE $! >>{Told}; exec sleep 1000");
         await UntilAsync(@"^quorate \d+$");
         await gateway.UntilLoggedAsync("was killed");
         Simulator.Cluster.Partition([1], [2, 3]);

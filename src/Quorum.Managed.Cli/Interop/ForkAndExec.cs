@@ -3,6 +3,8 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Ipc;
 
+[assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+
 namespace Quorum.Managed.Cli;
 
 // fork(2) and execve(2). Written by hand because .NET's Process can neither set up the child in between nor let it

@@ -31,7 +31,4 @@ internal static partial class SpawnCalls
 
     [LibraryImport("libc", EntryPoint = "waitpid")]
     public static partial int Waitpid(int pid, nint status, int options);
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    public static partial int Kill(int pid, SignalNumber signal);
 }

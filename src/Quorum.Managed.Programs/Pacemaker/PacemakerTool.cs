@@ -205,7 +205,7 @@ internal static class PacemakerTool
     private static async Task EndAsync(int pid)
     {
         const int noHang = 1; // WNOHANG
-        if (Waitpid(pid, 0, noHang) == 0 && Kill(-pid, SignalNumber.Kill) == 0)
+        if (Waitpid(pid, 0, noHang) == 0 && Libc.Kill(-pid, SignalNumber.Kill) == 0)
         {
             // A process that hangs in the kernel does not end, and must not hold up the answer.
             await ((Task)OnOwnThreadAsync(() => Waitpid(pid, 0, 0)).WaitAsync(TimeSpan.FromMilliseconds(200)))

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Quorum.Managed.Cli;
+namespace Quorum.Managed.Programs;
 
 // The descendants of this process, read from /proc. All memory is taken in the constructor.
 internal sealed unsafe class ProcessTree

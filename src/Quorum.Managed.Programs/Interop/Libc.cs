@@ -1,11 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Runtime.InteropServices.Marshalling;
 
-[assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+namespace Quorum.Managed.Programs;
 
-namespace Quorum.Managed.Cli;
-
-// The functions of libc that the command calls, by libc's names. Those that can fail return minus the error number
+// The functions of libc that the programs call, by libc's names. Those that can fail return minus the error number
 // then. None allocates memory: exec's guard must be able to stop the user's command when there is no memory left.
 internal static unsafe partial class Libc
 {
@@ -43,7 +41,7 @@ internal static unsafe partial class Libc
             long* time = stackalloc long[2];
             return ClockGettime(BootTime, time) == 0
                 ? new Moment((time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick))
-                : CommandDeadlines.Never;
+                : new Moment(long.MaxValue);
         }
     }
 

@@ -1,4 +1,4 @@
-namespace Quorum.Managed.Cli;
+namespace Quorum.Managed.Programs;
 
 // Processes of a command that cannot be ended: how many, the pid of one, and why it cannot be signalled. Errno is zero for
 // one that does not react to SIGKILL.
