@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Quorum.Managed.Gateway;
 
@@ -27,17 +28,11 @@ internal sealed class StateKeeper(string path, StateFormat format, TimeProvider 
     private volatile StateFileContent? _word;
     private volatile bool _ended;
 
-    // Returns at the end of the input. Ignores signals that are sent to the whole process group, because the gateway
-    // handles them and then closes the input.
+    // Returns at the end of the input. Ignores the signals that a service manager or pkill sends to both processes,
+    // because the gateway handles them and then closes the input.
     public void Run(TextReader input, TextWriter output)
     {
-        PosixSignal[] signals =
-        [
-            PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP, PosixSignal.SIGQUIT,
-            // .NET's enum has no names for these signals that work on every platform.
-            (PosixSignal)SignalNumber.TerminalStop, (PosixSignal)SignalNumber.TerminalInput,
-            (PosixSignal)SignalNumber.TerminalOutput,
-        ];
+        PosixSignal[] signals = [PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP, PosixSignal.SIGQUIT];
         PosixSignalRegistration[] ignored = [.. signals.Select(static signal =>
             PosixSignalRegistration.Create(signal, static each => each.Cancel = true))];
         new Thread(() => Read(input)) { IsBackground = true, Name = "the gateway's words" }.Start();
@@ -117,14 +112,18 @@ internal sealed class KeeperProcess : IDisposable
     public bool IsLost => _process.HasExited || _isSilent
         || (!_hasStarted && _sinceStart.Elapsed > StartTime);
 
-    // The keeper inherits standard error, so that a crash appears in the gateway's log.
+    // The keeper has a session of its own, so that a signal to the gateway's process group neither kills nor suspends
+    // it. It inherits standard error, so that a crash appears in the gateway's log.
     public static KeeperProcess Start(string path, StateFormat format)
     {
         string[] command = OwnProgram.Command("quorum-gateway.dll");
+        using SafeFileHandle errors = Console.OpenStandardErrorHandle();
         ProcessStartInfo start = new(command[0], [.. command[1..], StateKeeper.Argument, format.ToString(), path])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
+            StandardErrorHandle = errors,
+            StartDetached = true,
             UseShellExecute = false,
         };
         // Otherwise systemd could mistake the keeper for the service.
