@@ -20,20 +20,25 @@ internal sealed class ServiceManager : IDisposable
     private readonly ILogger<ServiceManager> _logger;
     private readonly Lock _lock = new();
     private readonly Socket? _socket;
-    private readonly string _path = Environment.GetEnvironmentVariable("NOTIFY_SOCKET") ?? "";
+    private readonly string _path;
     private string _status = "";
     private bool _isReady;
+    private bool _isStopping;
     private bool _hasFailed;
 
     // The status that the manager has got. Null until it has got READY.
     private string? _sent;
 
+    // variable: reads the environment, unless a test gives another function.
     public ServiceManager(
         IHostApplicationLifetime lifetime,
         GatewayOptions options,
         OutputProblems problems,
-        ILogger<ServiceManager> logger)
+        ILogger<ServiceManager> logger,
+        Func<string, string?>? variable = null)
     {
+        variable ??= Environment.GetEnvironmentVariable;
+        _path = variable("NOTIFY_SOCKET") ?? "";
         _problems = problems;
         _logger = logger;
         if (_path.Length <= 1)
@@ -42,8 +47,8 @@ internal sealed class ServiceManager : IDisposable
         }
 
         _socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { Blocking = false };
-        long process = Number("WATCHDOG_PID") ?? Environment.ProcessId;
-        if (Number("WATCHDOG_USEC") is > 0 and var limit && process == Environment.ProcessId)
+        long process = Number(variable("WATCHDOG_PID")) ?? Environment.ProcessId;
+        if (Number(variable("WATCHDOG_USEC")) is > 0 and var limit && process == Environment.ProcessId)
         {
             WatchdogInterval = TimeSpan.FromMicroseconds(Math.Clamp(limit, ShortestWatchdog, LongestWatchdog) / 2);
         }
@@ -52,7 +57,7 @@ internal sealed class ServiceManager : IDisposable
         // TimeoutStopSec only fits the default of --on-change-timeout.
         long stopTime = (long)((2 * options.OnChangeTimeout) + StopMargin).TotalMicroseconds;
         string extension = options.OnChange is null ? "" : $"\nEXTEND_TIMEOUT_USEC={stopTime}";
-        lifetime.ApplicationStopping.Register(() => Send("STOPPING=1" + extension));
+        lifetime.ApplicationStopping.Register(() => Stopping(extension));
     }
 
     // How often to send the watchdog signal: after half of the service manager's limit. Null if the manager does not
@@ -79,20 +84,32 @@ internal sealed class ServiceManager : IDisposable
         }
     }
 
+    // systemd starts its watchdog again at each signal, even during a stop. It would then kill the last call of the
+    // command at the watchdog's limit.
     public void ShowLife()
     {
-        if (WatchdogInterval is not null)
+        lock (_lock)
         {
-            Send("WATCHDOG=1");
+            if (WatchdogInterval is not null && !_isStopping)
+            {
+                Send("WATCHDOG=1");
+            }
         }
     }
 
     public void Dispose() => _socket?.Dispose();
 
-    private static long? Number(string variable) => long.TryParse(
-        Environment.GetEnvironmentVariable(variable), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-        ? number
-        : null;
+    private static long? Number(string? text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+
+    private void Stopping(string extension)
+    {
+        lock (_lock)
+        {
+            _isStopping = true;
+            Send("STOPPING=1" + extension);
+        }
+    }
 
     // A message that was not sent is sent with the next call. Otherwise the manager would show an old "quorate", or
     // kill the gateway because it never got READY.
@@ -119,8 +136,9 @@ internal sealed class ServiceManager : IDisposable
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
             // If the service manager does not listen, the gateway still does its work.
-            if (!Interlocked.Exchange(ref _hasFailed, true))
+            if (!_hasFailed)
             {
+                _hasFailed = true;
                 _logger.ManagerNotReached(_path, e.Message.ReplaceLineEndings(" "));
             }
 
