@@ -19,7 +19,8 @@ public sealed record RequireQuorumOptions
     /// </summary>
     /// <remarks>
     /// A cancelled request gets status 503 if the endpoint has not written anything to the response. Otherwise the
-    /// request is aborted. A response that has already started, such as a WebSocket, is aborted immediately.
+    /// request is aborted. A response that has already started, such as a WebSocket, is aborted immediately. A
+    /// SignalR connection over long polling is closed.
     /// </remarks>
     public bool CancelOnLoss { get; init; } = true;
 
