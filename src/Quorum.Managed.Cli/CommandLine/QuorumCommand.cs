@@ -129,9 +129,9 @@ internal static class QuorumCommand
             "  2      exec's guard (a watchdog process) failed before CMD started.\n" +
             "  64     The command line is invalid, or its options cannot work here.\n" +
             "         For example, --grace is too long for the lease, or\n" +
-            "         Pacemaker denies access with --pacemaker. With --leader or\n" +
-            "         --strict, exec also refuses a CMD that it knows it cannot\n" +
-            "         stop, such as docker or sudo. To allow that, set\n" +
+            "         Pacemaker denies access with --pacemaker. exec also refuses\n" +
+            "         a CMD that it knows it cannot stop: docker, and with\n" +
+            "         --leader or --strict sometimes sudo. To allow that, set\n" +
             $"         {UnstoppableCommand.Variable}=1.\n" +
             "  125    One of CMD's processes could not be killed.\n" +
             "  126    CMD could not be run.\n" +

@@ -13,8 +13,9 @@ public sealed class ExecDockerTests : ExecFixture
     [TestCase("--strict", "", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
     [TestCase("--strict", "0", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
     [TestCase("--strict", "1", 9, "warning: the command seems to run Docker's client")]
-    [TestCase("", "", 9, "")]
-    public async Task Script_with_Dockers_client_is_refused_if_it_must_run_alone(
+    [TestCase("", "", 64, @"Docker's client: billing has 'exec \$FOLDER/docker run --rm billing'")]
+    [TestCase("", "1", 9, "warning: the command seems to run Docker's client")]
+    public async Task Script_with_Dockers_client_is_refused_unless_it_is_allowed(
         string options, string allowed, int exitCode, string error)
     {
         await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
@@ -25,7 +26,7 @@ public sealed class ExecDockerTests : ExecFixture
         CommandResult end = await EndAsync(exec);
         Assert.That(end.ExitCode, Is.EqualTo(exitCode), end.Error);
         Assert.That(end.Error.Split('\n'), Has.Some.Match(error));
-        Assert.That(end.Error.Split('\n'), Has.Exactly(options is "" ? 0 : 1).Contain("Docker"));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(1).Contain("Docker"));
     }
 
     // Some scripts lock themselves, so that only one of them runs.
@@ -41,9 +42,9 @@ public sealed class ExecDockerTests : ExecFixture
         Assert.That(end.Error, Does.Contain("Docker's client"));
     }
 
-    // As in the entrypoint of PostgreSQL's image. A file that cannot be executed is no client.
+    // The script could set another PATH. A file that cannot be executed is no client.
     [Test]
-    public async Task Script_that_only_mentions_a_client_which_is_not_installed_runs([Values] bool hasPlainFile)
+    public async Task Script_whose_client_is_not_found_runs_with_a_warning([Values] bool hasPlainFile)
     {
         SetConsensus(TimeSpan.FromHours(1));
         string client = Path.Combine(Folder, "docker");
@@ -51,7 +52,17 @@ public sealed class ExecDockerTests : ExecFixture
         string script = await ScriptAsync("billing", $"#!/bin/sh\n: <<END\n\"{client} run\".\nEND\nexit 9\n");
         CommandResult end = await RunAsync(Words(["--strict"], script));
         Assert.That(end.ExitCode, Is.EqualTo(9), end.Error);
-        Assert.That(end.Error, Does.Not.Contain("Docker"));
+        Assert.That(end.Error, Does.Contain("warning: the command seems to run Docker's client"));
+    }
+
+    [Test]
+    public async Task Script_of_a_shell_is_found_in_the_working_directory()
+    {
+        await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
+        await File.WriteAllTextAsync(Path.Combine(Folder, "billing.sh"), $"{Folder}/docker run billing\n");
+        await using NodeProcess exec = InShell("cd $FOLDER && exec $QUORUM sh billing.sh");
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(64), end.Error);
     }
 
     [Test]
