@@ -39,6 +39,17 @@ public sealed class ArgumentTests
         Assert.That(result.Output, Is.Empty);
     }
 
+    [TestCase("--leader")]
+    [TestCase("--listen")]
+    [TestCase("--state-file")]
+    [TestCase("--no-such-option")]
+    public async Task Usage_error_has_no_control_characters(string option)
+    {
+        CommandResult result = await RunAsync(option + "=x\e[31m\nfake line");
+        Assert.That(result.ExitCode, Is.EqualTo(64), result.ToString());
+        Assert.That(result.Error, Does.Match(@"\Aquorum-gateway: \P{Cc}+\n\z").And.Contain("fake line"));
+    }
+
     [Test]
     public async Task Help_names_each_option()
     {
