@@ -33,7 +33,13 @@ public sealed partial class QuorumExplanationTests
     public string Text_of_votes_alone(string votes) => View(votes).Explain().Text;
 
     // What each option makes of the same votes, in words.
-    [TestCase("2 1 1 0", VoteQuorumFlags.None, "Quorate with 4 of 4 votes; only one of node2 and node3 may leave.")]
+    [TestCase(
+        "2 1 1 0", VoteQuorumFlags.None,
+        "Quorate with 4 of 4 votes; only one of node2 and node3 may leave. node4 has no vote, and may leave too.")]
+    [TestCase(
+        "3 1 1 0 0", VoteQuorumFlags.None,
+        "Quorate with 5 of 5 votes; only node2 and node3 may leave. node4 and node5 have no vote, and may leave too.")]
+    [TestCase("1 1 0", VoteQuorumFlags.None, "Quorate with 2 of 2 votes; only node3 may leave.")]
     [TestCase(
         "1 | 1 0", VoteQuorumFlags.WaitForAll,
         "1 of 2 votes, 1 short. node2 and node3 are absent; with wait_for_all quorum comes when node2 is back, or when this "
