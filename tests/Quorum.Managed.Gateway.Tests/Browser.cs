@@ -92,6 +92,23 @@ internal sealed partial class Browser : IAsyncDisposable
         }
     }
 
+    /// <summary>Opens another tab in front of all others, and returns when its title has a text.</summary>
+    public async Task OpenTabAsync(string url, string title)
+    {
+        JsonElement targetId = (await CallAsync("Target.createTarget", new { url })).GetProperty("targetId");
+        using CancellationTokenSource limit = new(Wait.Bound);
+        using PeriodicTimer pause = new(Pause);
+        while (!(await CallAsync("Target.getTargetInfo", new { targetId }))
+            .GetProperty("targetInfo").GetProperty("title").GetString()!.Contains(title, StringComparison.Ordinal))
+        {
+            Assert.That(limit.IsCancellationRequested, Is.False, $"the new tab's title does not have '{title}'");
+            await pause.WaitForNextTickAsync();
+        }
+    }
+
+    /// <summary>Returns to the first tab.</summary>
+    public Task BringToFrontAsync() => CallAsync("Page.bringToFront", new { });
+
     /// <summary>Takes a picture of a scheme, light or dark, at a width. Makes its folder.</summary>
     public async Task PhotographAsync(string path, string scheme, int width)
     {

@@ -9,6 +9,30 @@ namespace Quorum.Managed.Gateway.Tests;
 
 public sealed class EventTests : SimulatedFixture
 {
+    // The gateway notices its pause only at the end, but its answers have expired long before.
+    [Test]
+    public async Task Pause_of_the_gateway_is_dated_at_the_expiry_of_its_last_answer()
+    {
+        const int stop = 19;
+        const int resume = 18;
+        TimeSpan staleness = TimeSpan.FromSeconds(2);
+        await using GatewayProcess gateway = await StartLiveAsync("--max-staleness", "2s");
+        await gateway.UntilChangeAsync(static change => change.GetProperty("state").ValueEquals("quorate"), "quorum");
+        gateway.Process.Signal(stop);
+        await Wait.UntilAsync(() => gateway.IsSuspended, "the pause");
+        DateTimeOffset resumed = DateTimeOffset.UtcNow + (2 * staleness);
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > resumed, "the expiry");
+        gateway.Process.Signal(resume);
+
+        GatewayAnswer status = await gateway.UntilChangeAsync(
+            change => change.GetProperty("state").ValueEquals("quorate") && TimeOf(change) > resumed, "the return");
+        JsonElement duringPause = status.Json.GetProperty("changes").EnumerateArray()
+            .First(change => TimeOf(change) < resumed);
+        Assert.That(duringPause.GetProperty("state").GetString(), Is.EqualTo("unknown"), status.Body);
+
+        static DateTimeOffset TimeOf(JsonElement change) => change.GetProperty("time").GetDateTimeOffset();
+    }
+
     private const int Changes = 10_000;
     private const int Readers = 50;
 

@@ -52,6 +52,9 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
         CultureInfo.InvariantCulture);
 
+    public bool IsSuspended =>
+        File.ReadAllText($"/proc/{Process.Pid}/stat").Contains(") T ", StringComparison.Ordinal);
+
     public static Task<GatewayProcess> StartAsync(params string[] arguments) =>
         StartAsync(NodeProcess.Start([Program, "--listen", "0", .. arguments], [], keepOutput: true));
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Gateway.Tests;
@@ -208,6 +209,82 @@ public sealed class PageTests : SimulatedFixture
         await browser.ReadUntilAsync("Pacemaker was asked at ");
         await pacemaker.SayAsync(NotRunning);
         await browser.ReadUntilAsync("Not known: Pacemaker. Pacemaker does not run");
+    }
+
+    [TestCase(32, "node", 320)]
+    [TestCase(3, "databaseserver.frankfurt.production.example.com", 320)]
+    public async Task Table_of_nodes_fits_a_phone(int count, string name, int width)
+    {
+        SimulatedCluster cluster = new(Enumerable.Range(1, count).Select(id => new SimulatedNode((uint)id)
+        {
+            Name = string.Create(CultureInfo.InvariantCulture, $"{name}{id}"),
+            Addresses = [new([10, 0, 0, (byte)id]), new([10, 0, 1, (byte)id])],
+        }));
+        cluster.Kill(2);
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
+        await using GatewayProcess gateway = await GatewayProcess.StartAsync("--endpoint", simulator.Endpoint);
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("link 1 down");
+        await browser.ReadUntilAsync("link 1 up");
+        await browser.PhotographAsync(Path.Combine(Pictures ?? Folder, $"quorum-page-{name}.png"), "light", width);
+        Assert.That(
+            (await browser.EvaluateAsync("(box => box.scrollWidth - box.clientWidth)(document.querySelector('.wide'))"))
+                .GetInt32(),
+            Is.Zero);
+    }
+
+    // A browser has six connections to a host.
+    [Test]
+    public async Task Hidden_tab_frees_its_connection_and_claims_no_state()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Quorate – quorum");
+        for (int tab = 2; tab <= 8; tab++)
+        {
+            await browser.OpenTabAsync(gateway.Address, "Quorate – quorum");
+        }
+
+        Assert.That(await browser.ReadAsync(), Does.StartWith("Quorum\n").And.Contain("\nUnknown\n"));
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await browser.BringToFrontAsync();
+        await browser.ReadUntilAsync("Not quorate – quorum");
+    }
+
+    [Test]
+    public async Task Selected_change_stays_selected_when_others_follow()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Quorate, ring ");
+        await browser.EvaluateAsync("getSelection().selectAllChildren(document.querySelector('#changes li')), true");
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await browser.ReadUntilAsync("Not quorate, ring ");
+        Assert.That(
+            (await browser.EvaluateAsync("getSelection().toString()")).GetString(), Does.Contain("Quorate, ring "));
+    }
+
+    [Test]
+    public async Task Unknown_has_the_date_of_its_first_change()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Quorate – quorum");
+        gateway.Process.Signal(NodeProcess.Kill);
+        Assert.That(await browser.ReadUntilAsync("no contact"), Does.Match(@"Unknown since [^\n]*20\d\d"));
+
+        // After a pause of the gateway, "since" is the end of that pause.
+        const string detail = """
+            detail({ state: "STATE", since: "2031-06-01T00:00Z", reasonText: "", changes: [
+              { state: "STATE", time: "2031-06-01T00:00Z" },
+              { state: "unknown", time: "2030-06-01T00:00Z" },
+              { state: "quorate", time: "2029-06-01T00:00Z" }] })
+            """;
+        Assert.That(await DetailAsync("unknown"), Does.Match("^Unknown since .*2030"));
+        Assert.That(await DetailAsync("inquorate"), Does.Match("^At least since .*2031"));
+
+        async Task<string?> DetailAsync(string state) =>
+            (await browser.EvaluateAsync(detail.Replace("STATE", state, StringComparison.Ordinal))).GetString();
     }
 
     private FakeCrmMon NoPacemaker() => new(Folder, NotRunning, constraints: "<constraints/>");

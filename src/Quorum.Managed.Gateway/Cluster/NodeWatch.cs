@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Quorum.Managed.Gateway;
@@ -24,6 +25,8 @@ internal sealed class NodeWatch(
 
     private readonly WakeUp _wake = new();
     private readonly Lock _publishing = new();
+    private readonly ConcurrentQueue<QuorumSnapshot> _unrecorded = new();
+    private long _recordedVersion;
     private StatusEvent _status = new(0, []);
     private volatile Stopwatch _sinceBeat = Stopwatch.StartNew();
 
@@ -37,7 +40,7 @@ internal sealed class NodeWatch(
 
     public override void Dispose()
     {
-        monitors.Ready.Changed -= OnChanged;
+        monitors.Ready.Changed -= OnReadyChanged;
         monitors.Alone.Changed -= OnChanged;
         foreach (ILeaderElection election in leaders.Elections)
         {
@@ -49,7 +52,7 @@ internal sealed class NodeWatch(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        monitors.Ready.Changed += OnChanged;
+        monitors.Ready.Changed += OnReadyChanged;
         monitors.Alone.Changed += OnChanged;
         foreach (ILeaderElection election in leaders.Elections)
         {
@@ -82,8 +85,10 @@ internal sealed class NodeWatch(
             _sinceBeat = Stopwatch.StartNew();
             QuorumSnapshot snapshot = monitors.Ready.Current;
             QuorumSnapshot alone = monitors.Alone.Current;
-            if (history.Add(Change.Of(snapshot, DateTimeOffset.UtcNow), monitors.SinceStart))
+            if (RecordChanges(snapshot))
             {
+                // Send the status again, because it has the list of changes.
+                sinceStatus = null;
                 poller.Wake();
             }
 
@@ -106,6 +111,35 @@ internal sealed class NodeWatch(
         }
     }
 
+    // Returns whether the history has grown. It is written from the events, because the loop can miss a short state,
+    // such as Unknown after a pause of the gateway. Only the first state may have had no event for this class.
+    private bool RecordChanges(QuorumSnapshot current)
+    {
+        bool hasGrown = false;
+        while (_unrecorded.TryDequeue(out QuorumSnapshot? snapshot))
+        {
+            hasGrown |= Record(snapshot);
+        }
+
+        return hasGrown || (history.Changes.Count == 0 && Record(current));
+    }
+
+    private bool Record(QuorumSnapshot snapshot)
+    {
+        if (snapshot.Version < _recordedVersion)
+        {
+            return false;
+        }
+
+        _recordedVersion = snapshot.Version;
+
+        // A gateway that is suspended notices only afterwards that its last answer has expired.
+        DateTimeOffset time = history.Changes is [var last, ..] && last.State == snapshot.State ? DateTimeOffset.UtcNow
+            : snapshot.LastConfirmed + monitors.MaxStaleness is { } expiry && expiry < snapshot.Since ? expiry
+            : snapshot.Since;
+        return history.Add(Change.Of(snapshot, time), monitors.SinceStart);
+    }
+
     // Nothing is published after the last event.
     private void Publish(Func<StatusEvent, StatusEvent> next)
     {
@@ -118,6 +152,12 @@ internal sealed class NodeWatch(
                 last.Next.SetResult();
             }
         }
+    }
+
+    private void OnReadyChanged(object? sender, QuorumSnapshot snapshot)
+    {
+        _unrecorded.Enqueue(snapshot);
+        _wake.Set();
     }
 
     private void OnChanged(object? sender, object? change) => _wake.Set();

@@ -16,6 +16,7 @@ let last = null;
 let lastHeard = now();
 let events = null;
 let lastAttempt = null;
+let shownSince = null;
 
 const element = id => document.getElementById(id);
 const clock = text => new Date(text).toLocaleTimeString();
@@ -48,6 +49,18 @@ function make(name, text, className) {
   return made;
 }
 
+// Keeps the items that have not changed, so that text in them stays selected.
+function fill(id, items) {
+  const list = element(id);
+  [...list.children].filter(old => !items.some(item => item.isEqualNode(old))).forEach(old => old.remove());
+  items.forEach((item, place) => {
+    if (!item.isEqualNode(list.children.item(place))) {
+      list.insertBefore(item, list.children.item(place));
+    }
+  });
+  [...list.children].slice(items.length).forEach(old => old.remove());
+}
+
 function banner(state, detail) {
   element("banner").dataset.state = state;
   set("mark", marks[state]);
@@ -57,12 +70,15 @@ function banner(state, detail) {
 }
 
 function detail(status) {
+  const before = status.changes.findIndex(change => change.state !== status.state);
   if (status.state === "unknown") {
-    return "Unknown since " + clock(status.since) + ": " + status.reasonText
+    // After a pause of the gateway, only the list of changes has the time at which its last answer expired.
+    const since = before > 0 ? status.changes[before - 1].time : status.since;
+    return "Unknown since " + date(since) + ": " + status.reasonText
       + (status.error ? ". " + firstSentence(status.error) : ".");
   }
-  // If the gateway has seen no other state, this one may be older than the gateway.
-  const sawItBegin = status.changes.some(change => change.state !== status.state);
+  // This state may be older than the gateway. Quorum may also have been lost while the state was unknown.
+  const sawItBegin = before >= 0 && (status.quorate || status.changes[before].state !== "unknown");
   return (sawItBegin ? "Since " : "At least since ") + date(status.since)
     + (status.changing ? ", and the membership is changing." : ".");
 }
@@ -106,10 +122,10 @@ function showNodes(status) {
     row.append(cell);
     rows.push(row);
   }
-  element("nodes").replaceChildren(...rows);
+  fill("nodes", rows);
   const missing = status.parts.filter(part => part.error !== null);
   element("missing").hidden = missing.length === 0;
-  element("missing").replaceChildren(...missing.map(part =>
+  fill("missing", missing.map(part =>
     make("li", "Not known: " + part.name + ". " + firstSentence(part.error))));
 }
 
@@ -130,7 +146,7 @@ function showProblems(status) {
     lines.push(make("li", "The gateway's output " + output.name + " does not work: " + output.error, "unsure"));
   }
   element("problems").hidden = lines.length === 0;
-  element("problems").replaceChildren(...lines);
+  fill("problems", lines);
 }
 
 // Pacemaker is asked less often than corosync, in a large cluster only every few minutes.
@@ -173,7 +189,7 @@ function showChanges(status) {
   if (lines.length < mostChanges) {
     lines.push(changeLine(status.gatewayStartedAt, "The gateway started, and knows nothing earlier"));
   }
-  element("changes").replaceChildren(...lines);
+  fill("changes", lines);
 }
 
 // What the state file and the command are told.
@@ -242,7 +258,7 @@ function hear(message) {
 // The gateway is silent: what it said before may be over.
 function lose() {
   document.body.className = "stale";
-  banner("unknown", "Unknown since " + clock(lastHeard.wall) + ": this page has no contact with the gateway"
+  banner("unknown", "Unknown since " + date(lastHeard.wall) + ": this page has no contact with the gateway"
     + (last === null ? "." : ". It last said: " + words[last.state].toLowerCase() + "."));
 }
 
@@ -259,8 +275,11 @@ function connect() {
 }
 
 function watch() {
+  if (document.hidden) {
+    return;
+  }
   showAge();
-  if (elapsed(lastHeard) > heartbeatLimit) {
+  if (Math.min(elapsed(lastHeard), elapsed(shownSince)) > heartbeatLimit) {
     lose();
   }
   if (Math.min(elapsed(lastHeard), elapsed(lastAttempt)) > retryAfter[events.readyState]) {
@@ -269,7 +288,18 @@ function watch() {
   }
 }
 
-connect();
+// A browser has only six connections to a host, so a hidden tab gives up its stream. It then claims no state.
+function followVisibility() {
+  events?.close();
+  document.body.className = last === null ? "" : "stale";
+  banner("unknown", "Waiting for the gateway.");
+  document.title = "Quorum";
+  if (!document.hidden) {
+    shownSince = now();
+    connect();
+  }
+}
+
+followVisibility();
 setInterval(watch, 500);
-// A browser slows down the timers of a hidden tab.
-document.addEventListener("visibilitychange", watch);
+document.addEventListener("visibilitychange", followVisibility);
