@@ -111,7 +111,7 @@ public sealed class LeaderElectionSettings
     /// For debuggers and tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
-    public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;
+    public TimeSpan ExitDelay { get; set; } = StopRule.DefaultExitDelay;
 
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()
     {

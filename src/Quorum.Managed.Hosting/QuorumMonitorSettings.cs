@@ -214,7 +214,7 @@ public sealed class QuorumMonitorSettings
     /// tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
-    public TimeSpan ExitDelay { get; set; } = ProcessEnd.DefaultDelay;
+    public TimeSpan ExitDelay { get; set; } = StopRule.DefaultExitDelay;
 
     internal static QuorumEndpoint EndpointOf(string text) =>
         string.Equals(text, DefaultEndpoint, StringComparison.Ordinal)

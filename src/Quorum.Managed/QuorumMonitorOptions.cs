@@ -222,7 +222,7 @@ public sealed record QuorumMonitorOptions
     /// uses a simulator in the same process.
     /// </para>
     /// </remarks>
-    public TimeSpan ExitDelay { get; init; } = ProcessEnd.DefaultDelay;
+    public TimeSpan ExitDelay { get; init; } = StopRule.DefaultExitDelay;
 
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,
     // each such program would have to wait for the daemon's timeouts.
@@ -260,7 +260,7 @@ public sealed record QuorumMonitorOptions
         Check(RecoverySettleTime ?? TimeSpan.Zero, TimeSpan.Zero, nameof(RecoverySettleTime));
         Check(ReconnectDelay, TimeSpan.FromMilliseconds(1), nameof(ReconnectDelay));
         Check(ReconnectMaxDelay, ReconnectDelay, nameof(ReconnectMaxDelay));
-        ProcessEnd.CheckDelay(ExitDelay);
+        StopRule.CheckExitDelay(ExitDelay);
     }
 
     private static void Check(TimeSpan value, TimeSpan least, string name)

@@ -21,9 +21,9 @@ public sealed partial class PoolWaitTests
     private static readonly string[] ClassesOnPool =
     [
         // They run, stop or call a user's code.
-        "ChangeDispatcher", "ExpiryTimers", "GraceTimer", "LeaderElection", "LossThreads", "PeriodWork", "PoolCheck",
+        "ChangeDispatcher", "ExpiryTimers", "LeaderElection", "LossThreads", "PeriodWork", "PoolCheck",
         "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "TokenCanceller", "UserCode", "Continuation",
-        "ProcessEnd", "StandardErrorLog",
+        "StandardErrorLog", "WorkWatcher",
 
         // They connect or clean up.
         "ConnectQueue", "CpgMembership", "ElectionConnector", "JoinTurn", "LeaseGroups",

@@ -11,7 +11,7 @@ internal static class FailureExit
     // For standard error and the handlers of AppDomain.ProcessExit. Both can block.
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(0.5);
 
-    // Returns at once, and ends this process whatever its threads wait for. ProcessEnd decides when.
+    // Returns at once, and ends this process whatever its threads wait for. StopRule decides when.
     public static void Force(string reason)
     {
         // The work can end in this very moment, and Main then returns.

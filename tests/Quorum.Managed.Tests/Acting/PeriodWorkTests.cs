@@ -91,7 +91,8 @@ public sealed class PeriodWorkTests
 
         TimeoutException? error = await Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync(run));
         Assert.That(error?.Message, Does.Contain("after the period ended").And.EndWith("is cancelled."));
-        Assert.That((work.OverdueIn, work.IsSimulated, work.Ended.IsCompleted), Is.EqualTo((period, true, false)));
+        Assert.That(work.Watcher?.Problem, Is.EqualTo(error?.Message));
+        Assert.That((work.IsSimulated, work.Ended.IsCompleted), Is.EqualTo((true, false)));
         end.SetResult();
     }
 
