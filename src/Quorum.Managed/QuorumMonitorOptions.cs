@@ -214,8 +214,9 @@ public sealed record QuorumMonitorOptions
     /// <remarks>
     /// <para>
     /// With <see cref="RunWhileQuorateOptions.Strict"/>, the delay begins when the work's lease is lost or about to
-    /// end, or when you dispose the monitor. For other work, the delay runs only while the monitor is running and does
-    /// not report <see cref="QuorumState.Quorate"/>. It begins again with each loss of quorum.
+    /// end, or when you dispose the monitor. For other work, the delay runs only while the monitor does not report
+    /// <see cref="QuorumState.Quorate"/>, and it begins again with each loss of quorum. Such work does not end the
+    /// process if you dispose the monitor while it reports <see cref="QuorumState.Quorate"/>.
     /// </para>
     /// <para>
     /// The process is not ended if the work stops during this delay, while a debugger is attached, or if the monitor

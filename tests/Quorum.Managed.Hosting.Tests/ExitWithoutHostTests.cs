@@ -31,6 +31,10 @@ public sealed class ExitWithoutHostTests
     [TestCase("monitor", "cancel overdue wait", 0)]
     [TestCase("monitor", "cancel overdue wait lose wait stay", 1)]
     [TestCase("monitor", "dispose overdue wait", 0)]
+    [TestCase("monitor", "lose overdue dispose wait stay", 1)]
+    [TestCase("monitor", "lose dispose overdue wait stay", 1)]
+    [TestCase("monitor", "lose regain dispose overdue wait", 0)]
+    [TestCase("monitor", "lose overdue regain dispose wait", 0)]
     [TestCase("monitor-never", "lose overdue wait", 0)]
     public async Task Process_is_ended_only_if_overdue_work_may_act_beside_another(string kind, string story, int code)
     {

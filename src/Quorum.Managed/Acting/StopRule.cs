@@ -54,8 +54,9 @@ internal sealed class StopRule(Moment toldAt, TimeSpan grace, bool hasDefaultGra
     }
 
     // A disposed monitor cannot say whether its node is quorate. That is no reason to end a program that only used it
-    // for a while. A host, however, disposes its monitor because the process is to end.
-    private static bool IsReleased(StopFacts facts) => facts is { Host: null, IsMonitorDisposed: true };
+    // for a while. But a loss before the disposal still counts: with "await using", the TimeoutException itself
+    // disposes the monitor. And a host disposes its monitor because the process is to end.
+    private static bool IsReleased(StopFacts facts) => facts is { Host: null, WasQuorateAtDisposal: true };
 
     private bool MayEndProcess(StopFacts facts) => !isSimulated && facts.ExitDelay != Timeout.InfiniteTimeSpan;
 
@@ -85,7 +86,7 @@ internal enum StopAction
 internal readonly record struct StopFacts(
     bool OthersMayAct,
     bool HasEnded,
-    bool IsMonitorDisposed,
+    bool WasQuorateAtDisposal,
     bool IsDebugged,
     TimeSpan WaitedForPool,
     TimeSpan ExitDelay,

@@ -125,7 +125,7 @@ internal sealed class WorkWatcher : IDisposable
         return new(
             OthersMayAct: _work.RenewOrExpireAndCheckEnding(_period),
             HasEnded: _work.Ended.IsCompleted,
-            IsMonitorDisposed: _work.Monitor?.Current.UnknownReason == QuorumUnknownReason.Stopped,
+            WasQuorateAtDisposal: _work.Monitor is QuorumMonitor { WasQuorateAtDisposal: true },
             IsDebugged: _work.IsDebugged(),
             WaitedForPool: MonitorClock.IsReal(_work.Time) ? servedAt - _toldAt : TimeSpan.Zero,
             ExitDelay: host?.ExitDelay ?? _work.ExitDelay,

@@ -66,6 +66,15 @@ internal sealed partial class Checker
         }
     }
 
+    public void Disposes(UserProcess process)
+    {
+        if (process.Monitor is not null)
+        {
+            (Moment At, string Why) loss = LossOfQuorum(process.MonitorClient, null, process.MonitorClient.YesSince);
+            process.LossBeforeDisposal = HadTime(process.Expiry.OnTimeSince, loss.At, Now) ? loss : null;
+        }
+    }
+
     // The library starts a thread to tell work to stop.
     public static void ReportedLate(Stint stint) =>
         Require(!stint.Process.HasNewThreads, $"the refusal of an earlier token stops {stint}");
@@ -317,7 +326,8 @@ internal sealed partial class Checker
         }
     }
 
-    // Quorate work without Strict does harm only while its node has no yes. A disposed monitor cannot know that.
+    // Quorate work without Strict does harm only while its node has no yes. A disposed monitor knows only of a
+    // loss that came before.
     private (Moment At, string Why)? LastingLossOf(Stint stint)
     {
         if (stint.Job.QuorateOptions is not { Strict: false })
@@ -325,8 +335,14 @@ internal sealed partial class Checker
             return stint.Loss;
         }
 
+        if (stint.Process.DisposedAt is not null)
+        {
+            (Moment At, string Why)? before = stint.Process.LossBeforeDisposal;
+            return stint.Client.YesSince < before?.At - Slack ? before : null;
+        }
+
         (Moment At, string Why) loss = LossOfQuorum(stint.Client, null, stint.Client.YesSince);
-        return loss.At < Now && stint.Process.DisposedAt is null ? loss : null;
+        return loss.At < Now ? loss : null;
     }
 
     // Whether nothing had happened for so long before that time, or has happened since, that could end a yes or a term.

@@ -114,6 +114,7 @@ internal sealed class PlainProcess : UserProcess
     private async Task DisposeAsync()
     {
         Moment began = Scheduler.Now;
+        World.Checker.Disposes(this);
         Task election = Election?.DisposeAsync().AsTask() ?? Task.CompletedTask;
         Task monitor = Monitor?.DisposeAsync().AsTask() ?? Task.CompletedTask;
         DisposedAt = Scheduler.Now;

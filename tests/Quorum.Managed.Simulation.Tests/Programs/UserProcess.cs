@@ -171,6 +171,9 @@ internal abstract class UserProcess : SimulatedProcess
     // When the first call of DisposeAsync returned its task.
     public Moment? DisposedAt { get; protected set; }
 
+    // The loss of quorum that lasted when that call began.
+    public (Moment At, string Why)? LossBeforeDisposal { get; set; }
+
     // Whether SIGTERM was sent to it.
     public bool IsTerminated { get; private set; }
 

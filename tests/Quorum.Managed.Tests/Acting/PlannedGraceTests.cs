@@ -39,6 +39,21 @@ public sealed class PlannedGraceTests : MonitorFixture
             (work, stop) => Monitor.RunWhileQuorateAsync(_ => work(), null, stop), 10 * Second, LoseAsync, then);
     }
 
+    [TestCase(false, false, true)]
+    [TestCase(true, false, false)]
+    [TestCase(true, true, true)]
+    public async Task Disposal_is_planned_only_while_the_node_is_quorate(bool loses, bool regains, bool isPlanned)
+    {
+        await MakeQuorateAsync();
+        await (loses ? LoseAsync() : Task.CompletedTask);
+        await (regains ? MakeQuorateAsync() : Task.CompletedTask);
+        Assert.That(Monitor.WasQuorateAtDisposal, Is.False);
+
+        await Monitor.DisposeAsync();
+
+        Assert.That(Monitor.WasQuorateAtDisposal, Is.EqualTo(isPlanned));
+    }
+
     [Test]
     public async Task Grace_that_is_set_limits_a_planned_stop_too()
     {

@@ -12,7 +12,7 @@ public sealed class StopRuleTests
 
     private static readonly StopFacts Healthy = new() { ExitDelay = Second };
     private static readonly StopFacts Lost = Healthy with { OthersMayAct = true };
-    private static readonly StopFacts Disposed = Lost with { IsMonitorDisposed = true };
+    private static readonly StopFacts Disposed = Lost with { WasQuorateAtDisposal = true };
     private static readonly StopFacts Ended = Lost with { HasEnded = true };
 
     private static readonly StopFacts HostStops =
@@ -119,7 +119,7 @@ public sealed class StopRuleTests
         Assert.That(Play(new StopRule(default, Never, false, false), (0, Lost)), Is.Empty);
 
     [Test]
-    public void Disposal_of_the_monitor_releases_work_without_a_host() =>
+    public void Disposal_of_a_quorate_monitor_releases_work_without_a_host() =>
         Assert.That(Play((0, Disposed)), Is.EqualTo("2 Throw"));
 
     [TestCase(0, "2 EndProcess")]
