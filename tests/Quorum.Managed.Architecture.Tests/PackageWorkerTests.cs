@@ -120,7 +120,7 @@ public sealed class PackageWorkerTests
         await ReadAsync(image, "at work");
         await cluster.PartitionAsync("1", "2");
         CommandResult end = await image.WaitAsync(Wait.Bound);
-        Assert.That(end.FitsOverdueWork(), end.ToString());
+        Assert.That(end.ExitCode, Is.EqualTo(1), end.ToString());
     }
 
     [Test]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Quorum.Managed.Tests;
 using Quorum.Managed.TestSupport;
 
@@ -30,8 +31,19 @@ public sealed class ExitDelayTests
         Assert.That(end.Error, Does.Contain("The library ends this process"));
     }
 
+    [Test]
+    public async Task Service_with_overdue_work_stops_its_host_without_an_exception(
+        [Values("loss", "stop", "resignation")] string ending)
+    {
+        await using NodeProcess program = NodeProcess.Start(
+            ["dotnet", typeof(HungHost).Assembly.Location, Argument, ending, "returns"], [], keepOutput: true);
+        CommandResult end = await program.WaitAsync(Wait.Bound);
+        Assert.That((end.ExitCode, end.Output), Is.EqualTo((1, "Main returns\n")), end.Error);
+        Assert.That(end.Error, Does.Contain("so the host stops").And.Contain("The work still runs"));
+    }
+
     // The program's side. With "stop", the term is lost while the host already waits for the work.
-    internal static async Task PlayAsync(string ending)
+    internal static async Task PlayAsync(string ending, bool returns)
     {
         SuspendableTimeProvider time = new();
         RealTerm term = new(new FakeTerm(token: 7, end: null));
@@ -40,24 +52,35 @@ public sealed class ExitDelayTests
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddQuorumMonitor(static settings => settings.Endpoint = "abstract:quorum-without-daemon");
         builder.Services.AddHostedService(_ => job);
+        builder.Logging.AddSimpleConsole().AddConsole(static log => log.LogToStandardErrorThreshold = LogLevel.Trace);
         using IHost host = builder.Build();
         await host.StartAsync();
         await job.Started.Task;
-        if (ending is "stop")
+        Task shutdown = host.WaitForShutdownAsync();
+        _ = ending switch
         {
-            _ = host.StopAsync();
-        }
-        else
-        {
-            term.Fake.Lose();
-        }
+            "stop" => Task.Run(host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication),
+            "resignation" => election.ResignAsync(),
+            _ => Task.Run(term.Fake.Lose),
+        };
 
         await Wait.UntilAsync(() => time.IsArmed(Grace, Grace), "the grace");
         time.Advance(Grace);
         await Wait.UntilAsync(() => time.IsArmed(Interval, Interval), "the library's watch over the work");
-        term.Fake.Lose();
-        time.Advance(Interval);
-        await job.ExecuteTask!.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (ending is "stop")
+        {
+            term.Fake.Lose();
+            time.Advance(Interval);
+        }
+
+        await job.ExecuteTask!;
+        if (returns)
+        {
+            await shutdown;
+            Console.WriteLine("Main returns");
+            return;
+        }
+
         time.Advance(DefaultExitDelay + Interval);
         await Task.Delay(Timeout.Infinite, CancellationToken.None);
     }

@@ -5,13 +5,15 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Hosting.Tests;
 
 /// <summary>
-/// Programs without a host whose work hangs, and that ignore the TimeoutException. Each moves its own clock, and no
-/// further. It then stays, or returns 0 from Main, which an exit that the library has begun must turn into 1.
+/// Programs without a host whose work hangs, and that get the TimeoutException. Each moves its own clock, and no
+/// further. It then stays, throws, or returns 0 from Main, which an exit that the library has begun must turn into 1.
 /// </summary>
 [Parallelizable(ParallelScope.Children)]
 public sealed class ExitWithoutHostTests
 {
     public const string Argument = "--exit-without-host";
+
+    private const int Aborted = 134;
 
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(0.7);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -42,6 +44,25 @@ public sealed class ExitWithoutHostTests
             ["dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story], [], keepOutput: true);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
+    }
+
+    // An abort can begin with a crash dump, after which the work would continue beside the next leader.
+    [TestCase("leader", "lose overdue throw", 1)]
+    [TestCase("leader", "cancel overdue throw", 1)]
+    [TestCase("monitor", "lose overdue throw", 1)]
+    [TestCase("monitor", "dispose overdue throw", 1)]
+    [TestCase("leader", "lose overdue end throw", Aborted)]
+    [TestCase("leader-never", "lose overdue throw", Aborted)]
+    public async Task Unhandled_exception_is_shown_and_aborts_no_process_whose_work_is_overdue(
+        string kind, string story, int code)
+    {
+        await using NodeProcess program = NodeProcess.Start(
+            ["prlimit", "--core=0", "dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story],
+            [],
+            keepOutput: true);
+        CommandResult end = await program.WaitAsync(Wait.Bound);
+        Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
+        Assert.That(end.Error, Does.Contain("Unhandled exception. System.TimeoutException: The work still runs"));
     }
 
     [Test]
@@ -95,6 +116,7 @@ public sealed class ExitWithoutHostTests
                 "cancel" => stop.CancelAsync(),
                 "dispose" => leads ? election.DisposeAsync().AsTask() : monitor.DisposeAsync().AsTask(),
                 "overdue" => PassGraceAsync(time, call),
+                "throw" => call,
                 "end" => Task.WhenAll(Task.Run(end.SetResult), work.Ended),
                 _ => Task.Run(() => PassExitDelay(time)),
             });

@@ -51,9 +51,9 @@ internal static class HungHost
             return 0;
         }
 
-        if (args is [ExitDelayTests.Argument, var ending])
+        if (args is [ExitDelayTests.Argument, var ending, .. var rest])
         {
-            await ExitDelayTests.PlayAsync(ending);
+            await ExitDelayTests.PlayAsync(ending, returns: rest is ["returns"]);
             return 0;
         }
 
@@ -139,10 +139,9 @@ internal static class HungHost
             host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         }
 
-        // From .NET 11 on, the host throws a failed service's exception here. Unhandled, it would end the process, and
-        // the tests could not see what the library does.
+        // The host throws a failed service's exception here, which aborts the process unless Main catches it.
         await shutdown.ConfigureAwait(
-            Environment.Version.Major >= 11 ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None);
+            _settings["Catches"] is null ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
         if (_settings["Lingers"] is not null)
         {
             _ = Never.Wait(Slow);

@@ -46,7 +46,9 @@ public sealed class ProcessEndTests
     public async Task Simulator_in_the_process_spares_the_service_that_uses_it()
     {
         CommandResult end = await RunAsync(
-            Hang.IgnoresTheToken, ["OwnSimulator=used", "ShutdownTimeoutSeconds=1", "Lingers=yes"], Terminate);
+            Hang.IgnoresTheToken,
+            ["OwnSimulator=used", "ShutdownTimeoutSeconds=1", "Lingers=yes", "Catches=yes"],
+            Terminate);
         Assert.That(end.Output, Does.EndWith("Main returns\n"), end.Error);
         Assert.That(end.ExitCode, Is.Zero, "what Main returns");
     }
@@ -57,7 +59,9 @@ public sealed class ProcessEndTests
     public async Task ExitDelay_says_how_long_the_process_may_live_on(string delay, bool livesOn)
     {
         CommandResult end = await RunAsync(
-            livesOn ? Hang.IgnoresTheToken : Hang.HasAForegroundThread, ["ExitDelay=" + delay, "Lingers=yes"], Cut);
+            livesOn ? Hang.IgnoresTheToken : Hang.HasAForegroundThread,
+            ["ExitDelay=" + delay, "Lingers=yes", "Catches=yes"],
+            Cut);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
         Assert.That(end.Error.Contains(Ends), Is.Not.EqualTo(livesOn), end.Error);
     }
@@ -65,14 +69,16 @@ public sealed class ProcessEndTests
     [Test]
     public async Task ExitDelay_is_not_that_of_another_monitor_with_the_same_name()
     {
-        CommandResult end = await RunAsync(Hang.IgnoresTheToken, ["Namesake=yes", "ExitDelay=never", "Lingers=yes"], Cut);
+        CommandResult end = await RunAsync(
+            Hang.IgnoresTheToken, ["Namesake=yes", "ExitDelay=never", "Lingers=yes", "Catches=yes"], Cut);
         Assert.That(end.Output, Does.EndWith("Main returns\n"), end.Error);
     }
 
     [Test]
     public async Task Work_that_throws_ends_the_process_with_1_although_Main_returns_0()
     {
-        CommandResult end = await RunAsync(Hang.IgnoresTheToken, ["Throws=yes"], static (_, _) => Task.CompletedTask);
+        CommandResult end = await RunAsync(
+            Hang.IgnoresTheToken, ["Throws=yes", "Catches=yes"], static (_, _) => Task.CompletedTask);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
     }
 

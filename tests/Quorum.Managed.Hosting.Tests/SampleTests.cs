@@ -103,7 +103,7 @@ public sealed class SampleTests
             await worker.ReadUntilAsync(line => line.Contains("Owner starts", StringComparison.Ordinal), Patience);
             simulator.Cluster.Partition([1], [2, 3]);
             CommandResult end = await worker.WaitAsync(Patience);
-            Assert.That(end.FitsOverdueWork(), end.ToString());
+            Assert.That(end.ExitCode, Is.EqualTo(1), end.ToString());
         }
         finally
         {

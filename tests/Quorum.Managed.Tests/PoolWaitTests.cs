@@ -23,7 +23,7 @@ public sealed partial class PoolWaitTests
         // They run, stop or call a user's code.
         "ChangeDispatcher", "ExpiryTimers", "LeaderElection", "LossThreads", "PeriodWork", "PoolCheck",
         "PoolKeeper", "QuorumMonitor", "SharedTerms", "StepTime", "TokenCanceller", "UserCode", "Continuation",
-        "StandardErrorLog", "WorkWatcher",
+        "FailureExit", "StandardErrorLog", "WorkWatcher",
 
         // They connect or clean up.
         "ConnectQueue", "CpgMembership", "ElectionConnector", "JoinTurn", "LeaseGroups",

@@ -53,12 +53,18 @@ internal sealed class StopRule(Moment toldAt, TimeSpan grace, bool hasDefaultGra
             : (action, now + Interval);
     }
 
+    // If so, no exception may become unhandled while the work is overdue. .NET would suspend the process for a crash
+    // dump, and then let the work continue beside the next leader. So a background service keeps the TimeoutException
+    // from its host, and any unhandled exception ends the process at once.
+    public bool MayEndProcess(StopFacts facts) => !isSimulated && facts.ExitDelay != Timeout.InfiniteTimeSpan;
+
+    public bool EndsProcessAtCrash(StopFacts facts) =>
+        _overdueSince is not null && facts is { HasEnded: false, IsDebugged: false } && MayEndProcess(facts);
+
     // A disposed monitor cannot say whether its node is quorate. That is no reason to end a program that only used it
     // for a while. But a loss before the disposal still counts: with "await using", the TimeoutException itself
     // disposes the monitor. And a host disposes its monitor because the process is to end.
     private static bool IsReleased(StopFacts facts) => facts is { Host: null, WasQuorateAtDisposal: true };
-
-    private bool MayEndProcess(StopFacts facts) => !isSimulated && facts.ExitDelay != Timeout.InfiniteTimeSpan;
 
     // Work cannot end while it stands at a breakpoint. A test, however, may wait for just the exception.
     // While nobody else may act, as at a planned stop, the time in the pool's queue does not count. If a host stops the

@@ -45,6 +45,9 @@ internal sealed class WorkWatcher : IDisposable
     // The message of the TimeoutException. Null until the work is overdue.
     public string? Problem => _problem;
 
+    // Known once the work is overdue.
+    public bool MayEndProcess { get; private set; }
+
     public void Dispose() => _timer?.Dispose();
 
     private static T? NullAtThreadLimit<T>(Func<T> start)
@@ -71,7 +74,16 @@ internal sealed class WorkWatcher : IDisposable
             next = _rule.Decide(facts, now);
             _wasExtended |= next.Action == StopAction.Wait;
             becomesOverdue = next.Action >= StopAction.Throw && _problem is null;
-            _problem ??= becomesOverdue ? DescribeProblem(facts, now) : null;
+            if (becomesOverdue)
+            {
+                MayEndProcess = _rule.MayEndProcess(facts);
+                _problem = DescribeProblem(facts, now);
+            }
+        }
+
+        if (becomesOverdue && MayEndProcess)
+        {
+            FailureExit.ReplaceAbort(_work.Ended, FindReasonAtCrash);
         }
 
         if (next.Action >= StopAction.StopHost)
@@ -81,9 +93,7 @@ internal sealed class WorkWatcher : IDisposable
 
         if (next.Action == StopAction.EndProcess && _period.Calls.TryClaimExit())
         {
-            FailureExit.Force(facts.Host is null
-                ? $"{_problem} The library ends this process (option ExitDelay)."
-                : $"{_work.Service!.Name}: {_problem} The library ends this process (setting ExitDelay).");
+            FailureExit.Force(DescribeEnd(facts));
         }
 
         // The exception comes last, because the caller's code can block.
@@ -117,6 +127,19 @@ internal sealed class WorkWatcher : IDisposable
                 .UnsafeOnCompleted(Look);
         }
     }
+
+    private string? FindReasonAtCrash()
+    {
+        StopFacts facts = ReadFacts(_work.Time.Now());
+        lock (_lock)
+        {
+            return _rule.EndsProcessAtCrash(facts) ? DescribeEnd(facts) : null;
+        }
+    }
+
+    private string DescribeEnd(StopFacts facts) => facts.Host is null
+        ? $"{_problem} The library ends this process (option ExitDelay)."
+        : $"{_work.Service!.Name}: {_problem} The library ends this process (setting ExitDelay).";
 
     private StopFacts ReadFacts(Moment now)
     {

@@ -66,8 +66,7 @@ public sealed class LeaderJobTests : JobFixture
         await nodes.HealAsync();
         if (!isUnderExec)
         {
-            CommandResult end = new(await first.UntilExitAsync(), "", first.Error);
-            Assert.That(end.FitsOverdueWork(), $"systemd would start it again: {end}");
+            Assert.That(await first.UntilExitAsync(), Is.EqualTo(1), $"systemd would start it again: {first.Error}");
             first = nodes.StartProgram(1, command);
         }
 

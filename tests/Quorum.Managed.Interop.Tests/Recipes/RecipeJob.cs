@@ -36,7 +36,7 @@ internal sealed class RecipeJob(Recipe recipe, CorosyncNode node) : IAsyncDispos
             CommandResult end = await ended.WaitAsync(Wait.Bound);
             // As with systemd's Restart=on-failure. quorum-notify@ ends at each loss of its lease, and on a busy
             // machine exec can lose its guard and work can outlive its grace. samples/Container ends with 75.
-            Assert.That(end.ExitCode is 1 or 2 or 75 || end.FitsOverdueWork(), $"exit code {end.ExitCode} of {this}");
+            Assert.That(end.ExitCode is 1 or 2 or 75, $"exit code {end.ExitCode} of {this}");
             TestContext.Out.WriteLine($"{recipe} on node {node.Id} has ended with {end.ExitCode}, and starts again");
             await ended.DisposeAsync();
             _lines.Add($"exit code {end.ExitCode}: {end.Error}");

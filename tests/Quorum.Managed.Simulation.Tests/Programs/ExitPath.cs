@@ -22,7 +22,7 @@ internal sealed class ExitPath(UserProcess process)
 
     public event EventHandler? ProcessExit;
 
-    public event EventHandler? UnhandledException;
+    public event UnhandledExceptionEventHandler? UnhandledException;
 
     public static ExitPath CurrentDomain => ((UserProcess)Scheduler.Current!).ExitPath;
 
@@ -73,10 +73,15 @@ internal sealed class ExitPath(UserProcess process)
     private void RunHandlers(int code, ExitTrouble trouble)
     {
         (_code, HasHandled) = (trouble == ExitTrouble.HandlerSetsZero ? 0 : code, true);
-        if (trouble != ExitTrouble.HandlerBlocks)
+        if (trouble == ExitTrouble.HandlerThrows)
         {
-            (trouble == ExitTrouble.HandlerThrows ? UnhandledException : ProcessExit)?.Invoke(null, EventArgs.Empty);
-            process.Exit(trouble == ExitTrouble.HandlerThrows ? Aborted : _code);
+            UnhandledException?.Invoke(this, new(new IOException("The disk is full."), isTerminating: true));
+            process.Exit(Aborted);
+        }
+        else if (trouble != ExitTrouble.HandlerBlocks)
+        {
+            ProcessExit?.Invoke(null, EventArgs.Empty);
+            process.Exit(_code);
         }
     }
 

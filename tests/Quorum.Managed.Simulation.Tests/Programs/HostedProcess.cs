@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Quorum.Managed.Hosting;
 
@@ -92,20 +93,39 @@ internal sealed class HostedProcess(World world, Node node, int number)
     {
         Task call = service.ExecuteTask!;
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        bool hasFinished = call.IsCompletedSuccessfully && StoppingSince is null;
-        HasFailed |= call.IsFaulted;
-        World.Checker.CallEnded(job, hasFinished, call.Exception?.InnerException);
+        Exception? thrown = call.Exception?.InnerException;
+        Exception? error = thrown ?? job.LoggedError;
+        Checker.Require(thrown is not TimeoutException, $"overdue work makes the host of {this} throw");
+        Checker.Require(thrown is not null || error is null || StoppingSince is not null, $"{this} does not stop");
+        HasFailed |= error is not null;
+        World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && StoppingSince is null, error);
         Stop();
     }
 
-    private sealed class Worker(IQuorumMonitor monitor, Job job) : QuorateBackgroundService(monitor, job.QuorateOptions)
+    private sealed class ErrorLog(Job job) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter) => job.LoggedError ??= exception;
+    }
+
+    private sealed class Worker(IQuorumMonitor monitor, Job job)
+        : QuorateBackgroundService(monitor, job.QuorateOptions, new ErrorLog(job))
     {
         protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) =>
             job.WorkAsync(null, quorumLost);
     }
 
     private sealed class Leader(ILeaderElection election, Job job)
-        : LeaderBackgroundService(election, job.LeaderOptions)
+        : LeaderBackgroundService(election, job.LeaderOptions, new ErrorLog(job))
     {
         protected override Task ExecuteWhileLeaderAsync(Leadership term, CancellationToken lost) =>
             job.WorkAsync(term, lost);

@@ -106,6 +106,9 @@ internal sealed class Job
 
     public Moment CallEndedAt { get; set; }
 
+    // The first error that its background service has logged.
+    public Exception? LoggedError { get; set; }
+
     // Since when that call has been cancelled, or its monitor or election disposed.
     public Moment? CancelledAt { get; set; }
 

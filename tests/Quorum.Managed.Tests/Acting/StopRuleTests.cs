@@ -146,6 +146,37 @@ public sealed class StopRuleTests
         Play(RuleFor(isSimulated: true), (0, Lost with { Host = Running, IsDebugged = isDebugged })),
         Is.EqualTo("2 StopHost"));
 
+    [TestCase(false, 1000, true)]
+    [TestCase(false, Timeout.Infinite, false)]
+    [TestCase(true, 1000, false)]
+    public void Exception_is_kept_from_becoming_unhandled_only_where_the_library_may_end_the_process(
+        bool isSimulated, int exitDelay, bool isKept)
+    {
+        StopRule rule = RuleFor(isSimulated: isSimulated);
+        StopFacts facts = Lost with { ExitDelay = TimeSpan.FromMilliseconds(exitDelay) };
+        _ = Play(rule, (0, facts));
+        Assert.That((rule.MayEndProcess(facts), rule.EndsProcessAtCrash(facts)), Is.EqualTo((isKept, isKept)));
+    }
+
+    // The process ends anyway, and its term would run out during a crash dump.
+    [Test]
+    public void Crash_ends_the_process_at_once_even_if_nobody_else_may_act_yet()
+    {
+        StopRule rule = RuleFor();
+        _ = Play(rule, (0, Healthy));
+        Assert.That(rule.EndsProcessAtCrash(Healthy));
+    }
+
+    [Test]
+    public void Crash_is_left_alone_within_the_grace_after_the_work_and_in_a_debugger()
+    {
+        StopRule rule = RuleFor();
+        Assert.That(rule.EndsProcessAtCrash(Lost), Is.False);
+        _ = Play(rule, (0, Lost));
+        Assert.That(rule.EndsProcessAtCrash(Ended), Is.False);
+        Assert.That(rule.EndsProcessAtCrash(Lost with { IsDebugged = true }), Is.False);
+    }
+
     private static StopRule RuleFor(bool hasDefaultGrace = true, bool isSimulated = false) =>
         new(default, 2 * Second, hasDefaultGrace, isSimulated);
 
