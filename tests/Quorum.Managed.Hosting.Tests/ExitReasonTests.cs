@@ -16,6 +16,7 @@ public sealed class ExitReasonTests : HostFixture
     public const string Argument = "--exit-reason";
 
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan LeastWait = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     [SetUp]
@@ -30,7 +31,8 @@ public sealed class ExitReasonTests : HostFixture
     {
         TaskCompletionSource batch = new();
         await using Job job = new(leads, Time, _ => batch.Task);
-        using IHost host = Build(builder => builder.Services.AddSingleton<IHostedService>(job.Service));
+        using IHost host =
+            Build(builder => WithShutdownClock(builder.Services).AddSingleton<IHostedService>(job.Service));
         using CancellationTokenSource shutdownTimeout = new();
         await host.StartAsync();
         await job.BeginAsync();
@@ -45,6 +47,7 @@ public sealed class ExitReasonTests : HostFixture
         }
 
         await shutdownTimeout.CancelAsync();
+        Time.Advance(LeastWait);
         await Wait.ForAsync(stopping);
 
         Assert.That(job.Errors, Is.EqualTo(["StopAbandonsWork"]));
@@ -55,6 +58,31 @@ public sealed class ExitReasonTests : HostFixture
         await Wait.ForAsync(job.Service.ExecuteTask!);
         Assert.That(job.Errors, Is.EqualTo(["StopAbandonsWork"]));
         Assert.That(job.Lines.Any(static line => line.Id == 20), Is.EqualTo(serviceHasHeard), "the host waits");
+    }
+
+    [Test]
+    public async Task Work_can_save_its_state_although_ShutdownTimeout_is_used_up([Values] bool leads)
+    {
+        TaskCompletionSource save = new();
+        await using Job job = new(leads, Time, _ => save.Task);
+        job.MayHear.SetResult();
+        using IHost host =
+            Build(builder => WithShutdownClock(builder.Services).AddSingleton<IHostedService>(job.Service));
+        await host.StartAsync();
+        await job.BeginAsync();
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        Task stopping = job.Service.StopAsync(new CancellationToken(canceled: true));
+        await Wait.UntilAsync(() => Time.IsArmed(Grace, Grace), "the grace");
+        Time.Advance(LeastWait - Interval);
+        await Wait.UntilAsync(() => job.Lines.Any(static line => line.Id == 20), "the wait for the work");
+        Assert.That(stopping.IsCompleted, Is.False);
+
+        save.SetResult();
+        await Wait.ForAsync(stopping);
+        await Wait.ForAsync(host.StopAsync());
+        Assert.That(job.Errors, Is.Empty);
+        Assert.That(Environment.ExitCode, Is.Zero);
     }
 
     // The end of the work ends its term. At a planned stop, the service must not take that for a loss.

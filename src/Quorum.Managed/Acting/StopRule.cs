@@ -15,6 +15,9 @@ internal sealed class StopRule(Moment toldAt, TimeSpan grace, bool hasDefaultGra
     // What work with a default grace gets while nobody else may act. It is a .NET host's default ShutdownTimeout.
     private static readonly TimeSpan PlannedGrace = TimeSpan.FromSeconds(30);
 
+    // Enough for a last write, and half of what the sample units leave between ShutdownTimeout and SIGKILL.
+    private static readonly TimeSpan LeastShutdownWait = TimeSpan.FromSeconds(5);
+
     private Moment? _overdueSince;
     private Moment? _tooLateSince;
 
@@ -27,6 +30,15 @@ internal sealed class StopRule(Moment toldAt, TimeSpan grace, bool hasDefaultGra
             throw new ArgumentException("ExitDelay must be between zero and a day, or never.");
         }
     }
+
+    // How long a service that is told to stop waits for its work, even if the caller's token is cancelled before. All
+    // services share the host's ShutdownTimeout. A web server stops first, and one open stream uses it up.
+    public static TimeSpan LeastWaitForWork(HostFacts? facts) => facts switch
+    {
+        { HasStartedService: true, IsStopping: true, ShutdownTimeout: var timeout } =>
+            timeout == Timeout.InfiniteTimeSpan || timeout > LeastShutdownWait ? LeastShutdownWait : timeout,
+        _ => TimeSpan.Zero,
+    };
 
     // NextLook is null if nothing is left to decide.
     public (StopAction Action, Moment? NextLook) Decide(StopFacts facts, Moment now)
@@ -99,8 +111,9 @@ internal readonly record struct StopFacts(
     HostFacts? Host);
 
 // StopsService: whether the service was told to stop. IsStopping: whether the whole host stops.
+// ExitDelay: the one that the host gives this work. Null if the library does not run the work.
 internal readonly record struct HostFacts(
-    bool HasStartedService, bool StopsService, bool IsStopping, TimeSpan ShutdownTimeout, TimeSpan ExitDelay);
+    bool HasStartedService, bool StopsService, bool IsStopping, TimeSpan ShutdownTimeout, TimeSpan? ExitDelay);
 
 // What a background service hands to the PeriodWork that runs its work. ReadHost returns null without a host.
 // StoppedByPause is called on the thread pool if a pause of this process has stopped the work although its period goes

@@ -177,6 +177,23 @@ public sealed class StopRuleTests
         Assert.That(rule.EndsProcessAtCrash(Lost with { IsDebugged = true }), Is.False);
     }
 
+    [TestCase(true, true, 30_000, 5)]
+    [TestCase(true, true, Timeout.Infinite, 5)]
+    [TestCase(true, true, 2000, 2)]
+    [TestCase(true, true, 0, 0)]
+    [TestCase(true, false, 30_000, 0)]
+    [TestCase(false, true, 30_000, 0)]
+    public void Work_gets_5_s_at_the_stop_of_its_host_although_others_have_used_up_ShutdownTimeout(
+        bool hasStartedService, bool isStopping, int shutdownTimeout, int seconds)
+    {
+        HostFacts host = new(hasStartedService, false, isStopping, TimeSpan.FromMilliseconds(shutdownTimeout), Second);
+        Assert.That(StopRule.LeastWaitForWork(host), Is.EqualTo(seconds * Second));
+    }
+
+    [Test]
+    public void Service_without_a_host_waits_only_as_long_as_its_caller_wants() =>
+        Assert.That(StopRule.LeastWaitForWork(null), Is.EqualTo(TimeSpan.Zero));
+
     private static StopRule RuleFor(bool hasDefaultGrace = true, bool isSimulated = false) =>
         new(default, 2 * Second, hasDefaultGrace, isSimulated);
 
