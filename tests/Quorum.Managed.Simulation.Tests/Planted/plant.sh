@@ -16,9 +16,9 @@ declare -A texts paths
 # The parts of quorum exec that decide when a command runs. Exec/ has stand-ins for the others.
 exec_files=(
     "$src"/Quorum.Managed.Cli/Exec/{Exec{Machine,Options,Outcome,Signals},{,Leader,Quorum}Permission}.cs
-    "$src"/Quorum.Managed.Cli/Exec/{RestartPause,StallWatch,StopPlan,Guarding/{GuardMessage,KillReport,Leftover}}.cs
+    "$src"/Quorum.Managed.Cli/Exec/{RestartPause,StallWatch,StopPlan,Guarding/{GuardMessage,KillReport}}.cs
     "$src"/Quorum.Managed.Cli/Status/WaitingNotice.cs
-    "$src"/Quorum.Managed.Programs/{ExitCodes,SignalNumber,StateReason}.cs
+    "$src"/Quorum.Managed.Programs/{ExitCodes,Processes/Leftover,SignalNumber,StateReason}.cs
 )
 
 for file in "$src"/Quorum.Managed{,.Ipc,.Hosting}/**/*.cs "${exec_files[@]}"; do
