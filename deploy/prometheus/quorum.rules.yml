@@ -24,6 +24,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No gateway reports that its node leads {{ $labels.election }}"
+      # Only an elected leader has this metric. Keep "for" longer than the reboot of a node, so that a rolling restart
+      # raises no alert.
+      - alert: QuorumLeaderHasNoStandby
+        expr: max by (job, election) (quorum_leader_standbys) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "No process takes over if the leader of {{ $labels.election }} ends"
+      # Omit this rule for an election whose program runs only now and then, such as a cron job.
+      - alert: QuorumNoProgramLeads
+        expr: max by (job, election) (quorum_leader_program) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Pacemaker has chosen a node for {{ $labels.election }}, but no program leads there"
       # The gateway keeps running without an address, a state file or the command of --on-change.
       - alert: QuorumGatewayOutputFailed
         expr: quorum_output_failed == 1

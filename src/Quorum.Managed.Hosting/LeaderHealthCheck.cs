@@ -16,6 +16,10 @@ namespace Quorum.Managed.Hosting;
 /// <item><description>
 /// <c>node</c> is the name of the leader's node, or its id if the name is not known.
 /// </description></item>
+/// <item><description>
+/// <c>programLeads</c> is <see langword="false"/> if Pacemaker has chosen a node on which no program is known to lead.
+/// Otherwise it is omitted.
+/// </description></item>
 /// <item><description><c>value</c> is the text that the leader publishes.</description></item>
 /// <item><description>
 /// <c>since</c> is the time at which the leader was elected, or at which Pacemaker started the leader resource.
@@ -60,6 +64,12 @@ public sealed class LeaderHealthCheck : IHealthCheck
             data["since"] = leader.Since;
         }
 
+        bool isIdle = !leads && leader is not null && _election is LeaderElection { IsLeaderIdle: true };
+        if (isIdle)
+        {
+            data["programLeads"] = false;
+        }
+
         if (leader?.Value is { } value)
         {
             data["value"] = PrintableText.Of(value);
@@ -71,6 +81,7 @@ public sealed class LeaderHealthCheck : IHealthCheck
         }
 
         string text = leads ? $"This process leads {_election.Name}."
+            : isIdle ? $"Pacemaker has chosen {node} for {_election.Name}, but no program is known to lead there."
             : leader is not null ? $"{node} leads {_election.Name}."
             : $"Nobody is known to lead {_election.Name}.";
         text += hasLeft ? " This process has left the election after an exception." : "";
@@ -103,9 +114,9 @@ public static class LeaderHealthChecksBuilderExtensions
     /// <remarks>
     /// During a failover, there is no leader for several seconds. So use this check for alerts, and not to restart a
     /// process. With Pacemaker, the check can be healthy although no process runs the leader's work, because the chosen
-    /// node counts as the leader. The result's <see cref="HealthCheckResult.Exception"/> is set only for a real
-    /// failure, whereas <see cref="ILeaderElection.Error"/> is also set after a lost term and while no term can begin.
-    /// The exception has the failure's message, but no stack trace.
+    /// node counts as the leader. The result's description then says so. <see cref="HealthCheckResult.Exception"/> is
+    /// set only for a real failure, whereas <see cref="ILeaderElection.Error"/> is also set after a lost term and while
+    /// no term can begin. The exception has the failure's message, but no stack trace.
     /// </remarks>
     /// <param name="builder">The builder to add the health check to.</param>
     /// <param name="election">The name of the election.</param>

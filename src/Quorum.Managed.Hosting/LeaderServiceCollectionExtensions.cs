@@ -157,8 +157,12 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
         return Task.CompletedTask;
     }
 
-    public override async Task StoppedAsync(CancellationToken cancellationToken) =>
+    public override async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        // A disposed election knows no leader, but that does not mean that nobody leads.
+        _election.Changed -= OnChanged;
         await _election.DisposeAsync().ConfigureAwait(false);
+    }
 
     private void OnChanged(object? sender, LeaderInfo? leader)
     {

@@ -142,6 +142,74 @@ public sealed class LeaderTests
         await UntilFileAsync(1, "1\n");
     }
 
+    [Test]
+    public async Task Standbys_of_an_elected_leader_are_counted_without_a_join_or_a_message()
+    {
+        string group = "quorum_managed.election." + _name;
+        await using GatewayProcess gateway = await StartAsync(3, "--assurance", "live", "--interval", "200ms");
+        await using CpgConnection leader = await JoinAsync(1, group);
+        await using CpgConnection board = await JoinAsync(1, "quorum_managed.leaders." + _name);
+        await Wait.UntilAsync(
+            () => board.GetMembers("quorum_managed.leaders." + _name).Count == 2, "the gateway", GatewayProcess.Bound);
+        await board.SendAsync("source=Election\ntoken=7\nsince=1\n\n"u8.ToArray());
+        await UntilDetailsAsync(gateway, program: 1, standbys: 0);
+
+        await using CpgConnection standby = await JoinAsync(2, group);
+        await UntilDetailsAsync(gateway, program: 1, standbys: 1);
+        await standby.LeaveAsync();
+        await UntilDetailsAsync(gateway, program: 1, standbys: 0);
+
+        await leader.SendAsync(new byte[1]);
+        Assert.That(
+            await leader.ReadNotificationsAsync().TakeWhile(static one => one is not CpgMessage { Data.Length: 1 })
+                .CountAsync(static one => one is CpgGroupChanged or CpgMessage),
+            Is.EqualTo(3),
+            "its own join, and the standby's join and leave");
+    }
+
+    [Test]
+    public async Task Chosen_node_without_a_program_is_told_apart_and_still_leads()
+    {
+        _nodes[1].SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=7 since=1"));
+        await using GatewayProcess gateway =
+            await StartAsync(1, "--assurance", "live", "--max-staleness", "10m", "--interval", "200ms");
+        await UntilDetailsAsync(gateway, program: 0, standbys: null);
+        Assert.That((await gateway.GetAsync(Path())).Code, Is.EqualTo(200));
+
+        await using CpgConnection program = await JoinAsync(1, "quorum_managed.leader." + _name);
+        await UntilDetailsAsync(gateway, program: 1, standbys: null);
+    }
+
+    private async Task UntilDetailsAsync(GatewayProcess gateway, int program, int? standbys)
+    {
+        string fields = $"\"programLeads\":{(program == 1 ? "true" : "false")},"
+            + $"\"standbys\":{(standbys is null ? "null" : $"{standbys}")}}}";
+        await gateway.GetUntilAsync("/status", each => each.Body.Contains(fields, StringComparison.Ordinal), fields);
+        string[] series =
+        [
+            $"quorum_leader_program{{election=\"{_name}\"}} {program}",
+            .. standbys is null ? [] : (string[])[$"quorum_leader_standbys{{election=\"{_name}\"}} {standbys}"],
+        ];
+        await gateway.GetUntilAsync(
+            "/metrics",
+            answer => answer.Body.Split('\n')
+                .Where(static line => line.StartsWith("quorum_leader_", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal).SequenceEqual(series),
+            string.Join(", ", series));
+    }
+
+    private async Task<CpgConnection> JoinAsync(int node, string group)
+    {
+        CpgConnection member = await CpgConnection.ConnectAsync(new()
+        {
+            Endpoint = QuorumEndpoint.Parse(Endpoint(node)),
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
+        });
+        await member.JoinAsync(group);
+        return member;
+    }
+
     private static JsonElement Leader(GatewayAnswer answer) => answer.Json.GetProperty("leader");
 
     private static Task<bool> LeadAsync(LeaderElection election, CancellationToken stop) =>

@@ -116,10 +116,12 @@ public sealed class PageTests : SimulatedFixture
         await browser.ReadUntilAsync($"{name}: nobody.");
         await PhotographAsync(browser, "nobody");
         Simulator.SetKey(key, CmapValue.Of("version=1 token=7 since=1"));
-        await browser.ReadUntilAsync($"{name}: this node.");
+        await browser.ReadUntilAsync($"{name}: this node. Pacemaker has chosen it, but no program leads there.");
         Simulator.Cluster.Partition([1], [2, 3]);
         await browser.ReadUntilAsync($"{name}: not known, because this node is not quorate.");
         Simulator.SetKey(key, null);
+        Simulator.Cluster.SetExpectedVotes(1);
+        await browser.ReadUntilAsync($"{name}: not known, because this node is quorate without a majority.");
         Simulator.Cluster.Heal();
         await browser.ReadUntilAsync($"{name}: nobody.");
     }

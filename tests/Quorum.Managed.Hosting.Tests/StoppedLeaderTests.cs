@@ -52,6 +52,35 @@ public sealed class StoppedLeaderTests
         Assert.That(result.Description, Is.EqualTo("Nobody is known to lead billing."));
     }
 
+    [Test]
+    public async Task Health_check_stays_healthy_and_says_that_no_program_leads_on_the_chosen_node()
+    {
+        FakeLeaderSource source = new();
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.SetKey("quorum_managed.leader.billing", Protocol.CmapValue.Of("version=1 token=7 since=1"));
+        LeaderElectionOptions options = new() { Connection = PatientOptions.At(simulator.Endpoint) };
+        await using LeaderElection election = new("billing", options, null, (_, _, _) => source);
+        LeaderHealthCheck check = new(election);
+        HealthCheckContext context = new() { Registration = new("a", check, null, null) };
+        election.Start();
+        await Wait.UntilAsync(() => election.Leader is not null, "the chosen node");
+
+        HealthCheckResult idle = await check.CheckHealthAsync(context);
+        _ = source.Give(7);
+        SharedTerm term = await Wait.ForAsync(election.EnterTermAsync(null, CancellationToken.None));
+        await Wait.UntilAsync(() => !election.IsLeaderIdle, "the program's notice");
+        HealthCheckResult led = await check.CheckHealthAsync(context);
+        term.LeaveAndEndIfLast();
+        await Wait.UntilAsync(() => election.IsLeaderIdle, "the end of the term");
+
+        Assert.That((idle.Status, idle.Data["programLeads"]), Is.EqualTo((HealthStatus.Healthy, (object)false)));
+        Assert.That(
+            idle.Description,
+            Is.EqualTo("Pacemaker has chosen node1 for billing, but no program is known to lead there."));
+        Assert.That(led.Description, Is.EqualTo("node1 leads billing."));
+        Assert.That(led.Data, Does.Not.ContainKey("programLeads"));
+    }
+
     // The test keeps the term, as a second job does that is slower to stop. So the first job enters it again.
     [Test]
     public async Task Loss_is_logged_once_unless_work_has_started_again([Values] bool isRenewed)

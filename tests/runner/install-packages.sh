@@ -38,6 +38,7 @@ if [[ $1 != quick ]]; then
     need clang clang
     need ld.lld lld
     need prometheus prometheus
+    need jq jq
     need podman podman
     need runc runc
     need rpmbuild rpm

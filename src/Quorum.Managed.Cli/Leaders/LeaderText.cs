@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 
 namespace Quorum.Managed.Cli;
 
@@ -24,8 +25,12 @@ internal static class LeaderText
     public static string NameOf(LeaderInfo leader) =>
         PlainText.Printable(leader.NodeName ?? $"node {leader.NodeId}");
 
-    // why: null if somebody leads, or if nobody has asked.
-    public static string JsonOf(string election, LeaderInfo? leader, NoLeader? why = null) => JsonFields.Line(json =>
+    // why: null if somebody leads. standbys: null if nobody does. Both are null if the processes are not known.
+    public static string JsonOf(string election, LeaderInfo? leader, NoLeader? why = null, Standbys? standbys = null) =>
+        JsonFields.Line(json => Write(json, election, leader, why, standbys));
+
+    private static void Write(
+        Utf8JsonWriter json, string election, LeaderInfo? leader, NoLeader? why, Standbys? standbys)
     {
         json.WriteString("election", election);
         json.WriteNumber("node", leader?.NodeId.Value);
@@ -43,21 +48,24 @@ internal static class LeaderText
         json.WriteString("value", leader?.Value);
         json.WriteString("cause", why?.Cause);
         json.WriteString("explanation", why?.Explanation);
-        if (why is null)
+        json.WriteBoolean("programLeads", standbys?.ProgramLeads);
+        json.WriteNumber("standbys", standbys?.Count);
+        json.WriteBoolean("hasSuccessor", standbys?.HasSuccessor);
+        if ((why?.Processes ?? standbys?.Processes) is not { } processes)
         {
             json.WriteNull("processes");
             return;
         }
 
-        json.WriteObjects("processes", why.Processes, one =>
+        json.WriteObjects("processes", processes, one =>
         {
             json.WriteNumber("node", one.Member.NodeId.Value);
             json.WriteString("name", one.NodeName);
             json.WriteNumber("pid", one.Process.ProcessId);
             json.WriteBoolean("container", one.Process.Answer?.IsInContainer);
             json.WriteString("role", one.Role);
-            json.WriteBoolean("answered", one.Process.Answer is not null);
+            json.WriteBoolean("answered", one.Process.HasAnswered);
             json.WriteString("reason", one.Process.Answer?.Reason);
         });
-    });
+    }
 }

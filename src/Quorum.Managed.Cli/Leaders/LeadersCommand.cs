@@ -11,7 +11,7 @@ internal static class LeadersCommand
     {
         Command command = new(
             "leaders",
-            "Show which node leads each election, since when, and whether Pacemaker chose it.");
+            "Show which node leads each election, since when, and which processes would take over.");
         Argument<string?> name = new("NAME")
         {
             Description = "The name of the election to show. Default: all elections.",
@@ -64,17 +64,20 @@ internal static class LeadersCommand
             {
                 foreach ((string election, LeaderInfo? leader) in shown)
                 {
+                    Standbys? standbys = answer.Led.GetValueOrDefault(election);
                     writer.WriteLine(json
-                        ? LeaderText.JsonOf(election, leader, answer.Unled.GetValueOrDefault(election))
+                        ? LeaderText.JsonOf(election, leader, answer.Unled.GetValueOrDefault(election), standbys)
                         : LeaderText.Of(election, leader));
                 }
             },
             exitCode);
 
-        // The reasons name nodes. On standard output, a script that looks for the leader's node would find them.
-        foreach ((string election, NoLeader why) in json ? [with(StringComparer.Ordinal)] : answer.Unled)
+        // The details name nodes. On standard output, a script that looks for the leader's node would find them.
+        foreach ((string election, _) in json ? [] : shown)
         {
-            foreach (string line in why.Lines)
+            foreach (string line in answer.Unled.GetValueOrDefault(election)?.Lines
+                ?? answer.Led.GetValueOrDefault(election)?.Lines
+                ?? ["The standbys are not known, because corosync did not answer in time."])
             {
                 host.WriteError($"{PlainText.Printable(election)}: {line}");
             }
@@ -86,15 +89,18 @@ internal static class LeadersCommand
     private static async ValueTask<Answer> AskAsync(
         QuorumConnectionOptions options, string? name, CancellationToken cancellationToken)
     {
+        // The standbys are given up before the command's limit, which would take the leaders with it.
+        using CancellationTokenSource late = new(options.ConnectTimeout * 0.7);
         await using PacemakerQuestion question = new(options, cancellationToken);
         LeaderList list =
             await LeaderList.FindAsync(AnswerLimit.PartOf(options), TimeProvider.System, cancellationToken);
-        list.AsksRoles = true;
-        Task<PacemakerLeaders.Answer> asking = AskPacemakerAsync(question, list, options, cancellationToken);
+        (list.AsksRoles, list.NoTimeForRoles) = (true, late.Token);
+        Task<(ClusterView, PacemakerView?, PacemakerLeaders.Answer)> asking =
+            AskPacemakerAsync(question, list, options, cancellationToken);
         Task<IReadOnlyDictionary<string, LeaderInfo?>> listing =
             list.AskAsync(list.Elections.Where(IsWanted), cancellationToken);
         await Task.WhenAll(listing, asking);
-        PacemakerLeaders.Answer pacemaker = await asking;
+        (ClusterView first, PacemakerView? pacemakerView, PacemakerLeaders.Answer pacemaker) = await asking;
 
         // What a program or the resource agent says goes before Pacemaker's word, which can be older.
         SortedDictionary<string, LeaderInfo?> leaders = new(StringComparer.Ordinal);
@@ -111,42 +117,50 @@ internal static class LeadersCommand
         using MembershipReader reader = new(AnswerLimit.PartOf(options), TimeProvider.System);
         bool needsQuorum = unled.Length > 0 || shown.Length == 0;
         QuorumMembership? quorum = needsQuorum ? (await reader.ReadAsync(cancellationToken)).Value : null;
-        Doubt? doubt = FindDoubt(unled, pacemaker, needsQuorum ? WhyNoQuorum(quorum, list.Configuration) : null);
+        string? whyUnseen = !needsQuorum ? null
+            : WhyNoQuorum(quorum, list.Configuration) ?? WhyJoinedLate(first, quorum!.Members)
+                ?? await WhyMinorityAsync(quorum, list.Configuration, pacemakerView, options, cancellationToken);
+        Doubt? doubt = FindDoubt(unled, pacemaker, whyUnseen);
         return new(shown, known, doubt)
         {
             Unled = new(
                 unled.Except(doubt?.Elections ?? [], StringComparer.Ordinal)
                     .ToDictionary(static election => election, Explain, StringComparer.Ordinal),
                 StringComparer.Ordinal),
+            Led = shown.Where(pair => pair.Value is not null && list.ProcessesOf(pair.Key) is not null).ToDictionary(
+                static pair => pair.Key, pair => Standbys.Of(pair.Value!, OnMembers(pair.Key)), StringComparer.Ordinal),
             WhyNoProcess = shown.Length == 0 && doubt is null
                 ? await NoProcess.ExplainAsync(AnswerLimit.PartOf(options), cancellationToken)
                 : null,
         };
 
         NoLeader Explain(string election) => NoLeader.Of(
-            [
-                .. list.ProcessesOf(election).Where(one => quorum!.Members.Contains(one.Member.NodeId)).Select(one =>
-                    new NamedProcess(one, list.Configuration.Nodes.GetValueOrDefault(one.Member.NodeId)?.Name)),
-            ],
+            [.. OnMembers(election)],
             pacemaker.Chosen.ContainsKey(election) ? true : list.HasPacemaker ? false : null);
+
+        // A group can keep processes of a node that has long gone.
+        IEnumerable<NamedProcess> OnMembers(string election) => list.ProcessesOf(election)!
+            .Where(one => one.HasAnswered || (quorum?.Members.Contains(one.Member.NodeId) ?? first.Nodes.Any(
+                node => node.Id == one.Member.NodeId && node.State != ClusterNodeState.Absent)))
+            .Select(one => new NamedProcess(one, list.Configuration.Nodes.GetValueOrDefault(one.Member.NodeId)?.Name));
 
         bool IsWanted(string election) => name is null || string.Equals(election, name, StringComparison.Ordinal);
     }
 
     // Null if an election whose leader has not answered has none.
-    private static Doubt? FindDoubt(string[] unled, PacemakerLeaders.Answer pacemaker, string? whyNoQuorum)
+    private static Doubt? FindDoubt(string[] unled, PacemakerLeaders.Answer pacemaker, string? whyUnseen)
     {
         if (pacemaker.WhyNot is { } whyNot)
         {
             // Pacemaker may have chosen a leader where no program names one.
             string open = unled.Length == 0 ? "" : $"{WhoLeads(unled)}, or ";
             return new(unled, $"{open}which leaders Pacemaker has chosen, because {whyNot}. Ask as root on a node "
-                + "where 'crm_mon -1' answers." + (whyNoQuorum is null ? "" : $" Also, {whyNoQuorum}"));
+                + "where 'crm_mon -1' answers." + (whyUnseen is null ? "" : $" Also, {whyUnseen}"));
         }
 
-        if (whyNoQuorum is not null)
+        if (whyUnseen is not null)
         {
-            return new(unled, $"{WhoLeads(unled)}, because {whyNoQuorum}");
+            return new(unled, $"{WhoLeads(unled)}, because {whyUnseen}");
         }
 
         return unled.Intersect(pacemaker.Lost, StringComparer.Ordinal).ToArray() is [_, ..] lost
@@ -172,8 +186,29 @@ internal static class LeadersCommand
             + $"back.{(absent.Length == 0 ? "" : $" Absent: {absent}.")} 'quorum status' says what brings quorum back.";
     }
 
+    // Null unless a minority has met other nodes since the first view. Their leader may not have heard the question.
+    internal static string? WhyJoinedLate(ClusterView first, NodeList members) =>
+        first.Nodes.Any(node => node.State == ClusterNodeState.Absent && members.Contains(node.Id))
+            && first.Explain().IsExclusive != true
+            ? "this node has met other nodes during the question. Ask again."
+            : null;
+
+    // Null unless a leader can work on an absent node, although this node is quorate.
+    private static async Task<string?> WhyMinorityAsync(
+        QuorumMembership quorum,
+        ClusterConfiguration configuration,
+        PacemakerView? pacemaker,
+        QuorumConnectionOptions options,
+        CancellationToken cancellationToken) =>
+        (configuration is { HasOwnPosition: true, Votes: { } votes } && votes.IsExclusive(quorum.Members))
+            || !UnseenLeader.IsPossible(
+                await ClusterView.ReadAsync(AnswerLimit.PartOf(options), cancellationToken), pacemaker)
+            ? null
+            : "this node is quorate without a majority of the configured votes. A leader may work on an absent node, "
+                + "so ask there too. See 'quorum status'.";
+
     // WhyNot: null with an answer, and if the cluster has no Pacemaker.
-    private static async Task<PacemakerLeaders.Answer> AskPacemakerAsync(
+    private static async Task<(ClusterView, PacemakerView?, PacemakerLeaders.Answer)> AskPacemakerAsync(
         PacemakerQuestion question,
         LeaderList list,
         QuorumConnectionOptions options,
@@ -182,12 +217,12 @@ internal static class LeadersCommand
         await using ClusterViewReader reader = new(AnswerLimit.PartOf(options)) { Configuration = list.Configuration };
         ClusterView view = await reader.ReadAsync(cancellationToken);
         PacemakerAnswer answer = await question.EndAsync(view);
-        return answer.View is { } pacemaker
+        return (view, answer.View, answer.View is { } pacemaker
             ? await PacemakerLeaders.ReadAsync(pacemaker, view, options.ConnectTimeout / 4, cancellationToken)
             : new(
                 [with(StringComparer.Ordinal)],
                 [],
-                answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null);
+                answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null));
     }
 
     private static string Known(IEnumerable<string> names) =>
@@ -198,6 +233,9 @@ internal static class LeadersCommand
     {
         // The elections that are known to have no leader.
         public required SortedDictionary<string, NoLeader> Unled { get; init; }
+
+        // The elections that have a leader, unless their processes could not be listed.
+        public required Dictionary<string, Standbys> Led { get; init; }
 
         // Null unless it is known that there is no election to show.
         public string? WhyNoProcess { get; init; }

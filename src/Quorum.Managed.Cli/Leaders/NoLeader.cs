@@ -86,11 +86,13 @@ internal sealed record NamedProcess(ElectionProcess Process, string? NodeName)
         ElectionRole.Candidate => "candidate",
         ElectionRole.Stopping => "stopping",
         ElectionRole.Stuck => "stuck",
+        ElectionRole.Leader => "leader",
         _ => null,
     };
 
     public string State => Process.Answer switch
     {
+        null when Process.NamesLeader => Role ?? "does not give its role",
         null => Role is null ? "does not answer" : $"{Role}, does not answer",
         { Reason: { } reason } => $"{Role}, says: {PlainText.Printable(reason)}",
         _ => $"{Role}",

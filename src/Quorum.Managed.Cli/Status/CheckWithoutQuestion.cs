@@ -50,11 +50,11 @@ internal sealed class CheckWithoutQuestion(QuorumConnectionOptions options, stri
         }
     }
 
-    private static ClusterNode[] Find(ClusterView view, string word) =>
+    private static ClusterNode[] Find(ClusterView view, string word, bool takesHostNames = true) =>
         string.Equals(word, ThisNode, StringComparison.Ordinal) ? [.. view.Nodes.Where(static node => node.IsLocal)]
         : word.StartsWith(ById, StringComparison.Ordinal)
             ? [.. view.Nodes.Where(node => string.Equals(ById + node.Id, word, StringComparison.Ordinal))]
-        : NodeNames.Find(view.Nodes, word);
+        : NodeNames.Find(view.Nodes, word, takesHostNames);
 
     // db1 (id:1, 10.0.0.1): each of these words names the node.
     private static string Describe(ClusterNode node)
@@ -166,12 +166,14 @@ internal sealed class CheckWithoutQuestion(QuorumConnectionOptions options, stri
         IReadOnlyList<PacemakerNode> remoteNodes = pacemaker?.RemoteNodes ?? [];
         foreach (string word in WordsFor(view))
         {
-            switch (Find(view, word))
+            // The name of a remote node goes before a host name that is only the address of another node.
+            PacemakerNode[] remotes = [.. remoteNodes.Where(node => NodeNames.AreSame(node.Name, word))];
+            switch (Find(view, word, takesHostNames: remotes.Length == 0))
             {
                 case [var node]:
                     named.Add(node.Id);
                     break;
-                case [] when remoteNodes.Where(node => NodeNames.AreSame(node.Name, word)).ToArray() is [var node]:
+                case [] when remotes is [var node]:
                     remote.Add(node);
                     break;
                 case []:

@@ -26,6 +26,10 @@ internal sealed class Leaders : IAsyncDisposable
     public bool LeadsHere(ILeaderElection election) =>
         _monitor.Current.IsQuorate && election.Leader is { IsThisNode: true };
 
+    // Whether a leader among these members has had time to answer. Just after a start or a heal, it has not.
+    public static bool HasListened(ILeaderElection election, QuorumSnapshot snapshot) =>
+        ((LeaderElection)election).HasListenedTo(snapshot.RingSequence);
+
     public async ValueTask DisposeAsync()
     {
         foreach (LeaderElection election in _elections)

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Gateway;
 internal sealed class NodeWatch(
     Monitors monitors,
     Leaders leaders,
+    LeaderGroups groups,
     ClusterPoller poller,
     PacemakerPoller pacemaker,
     NodeLabels names,
@@ -63,7 +64,11 @@ internal sealed class NodeWatch(
         {
             // All of these tasks run until the host stops. If one fails, the gateway ends.
             await TaskGroup.RunAsync(
-                stoppingToken, stop => poller.RunAsync(_wake.Set, stop), pacemaker.RunAsync, LoopAsync);
+                stoppingToken,
+                stop => poller.RunAsync(_wake.Set, stop),
+                stop => groups.RunAsync(_wake.Set, stop),
+                pacemaker.RunAsync,
+                LoopAsync);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {

@@ -9,6 +9,7 @@ namespace Quorum.Managed.Gateway;
 internal sealed class GatewayMetrics(
     Monitors monitors,
     Leaders leaders,
+    LeaderGroups groups,
     ClusterPoller poller,
     PacemakerPoller pacemaker,
     NodeLabels names,
@@ -61,8 +62,7 @@ internal sealed class GatewayMetrics(
 
         foreach (ILeaderElection election in leaders.Elections)
         {
-            factory.CreateGauge("quorum_leader", "Whether this node leads in an election.", "election")
-                .WithLabels(election.Name).Set(leaders.LeadsHere(election) ? 1 : 0);
+            FillElection(factory, election);
         }
 
         Gauge failed = factory.CreateGauge(
@@ -75,6 +75,25 @@ internal sealed class GatewayMetrics(
         FillLinks(factory, cluster);
         FillParts(factory, cluster.View);
         FillSources(factory, cluster, reading);
+    }
+
+    private void FillElection(MetricFactory factory, ILeaderElection election)
+    {
+        factory.CreateGauge("quorum_leader", "Whether this node leads in an election.", "election")
+            .WithLabels(election.Name).Set(leaders.LeadsHere(election) ? 1 : 0);
+        Gauge program = factory.CreateGauge(
+            "quorum_leader_program", "Whether a program leads on the leader's node.", "election");
+        if (groups.ProgramLeads(election) is { } leads)
+        {
+            program.WithLabels(election.Name).Set(leads ? 1 : 0);
+        }
+
+        Gauge standbys = factory.CreateGauge(
+            "quorum_leader_standbys", "Candidates beside an elected leader, including suspended ones.", "election");
+        if (groups.Standbys(election) is { } count)
+        {
+            standbys.WithLabels(election.Name).Set(count);
+        }
     }
 
     private void FillState(MetricFactory factory, QuorumSnapshot snapshot)

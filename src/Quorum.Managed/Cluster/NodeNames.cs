@@ -21,7 +21,8 @@ internal static class NodeNames
 
     // The nodes that a word can mean: a number, a name or an address. Several if it is not clear which one is meant. An
     // exact match goes before one in another case, and that before one without a domain.
-    public static ClusterNode[] Find(IReadOnlyList<ClusterNode> nodes, string word)
+    // takesHostNames: if nothing else fits, the word can be a host name that corosync.conf has as an address.
+    public static ClusterNode[] Find(IReadOnlyList<ClusterNode> nodes, string word, bool takesHostNames = true)
     {
         Func<ClusterNode, bool>[] ways =
         [
@@ -31,6 +32,8 @@ internal static class NodeNames
                     .Any(address => AreSameAddress(address, word)),
             node => string.Equals(node.Name, word, StringComparison.OrdinalIgnoreCase),
             node => node.Name is { } name && AreSame(name, word),
+            node => takesHostNames && node.ConfiguredAddresses.Contains(word, StringComparer.OrdinalIgnoreCase),
+            node => takesHostNames && node.ConfiguredAddresses.Any(host => AreSame(host, word)),
         ];
         return ways.Select(way => nodes.Where(way).ToArray()).FirstOrDefault(static found => found.Length > 0) ?? [];
     }

@@ -2,23 +2,31 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
-// A process of an election that nobody leads. Answer: null if it has not answered. Elects: it is in the candidates'
-// group. HasPacemakersTerm: it is in the group of those that lead by Pacemaker's choice.
+// A process of an election. Answer: null if it has not said what it does. Elects: it is in the candidates' group.
+// HasPacemakersTerm: it is in the group of those that lead by Pacemaker's choice.
 internal sealed record ElectionProcess(
     CpgMember Member, Standing? Answer, bool Elects = false, bool HasPacemakersTerm = false)
 {
+    // It has answered with a notice, as a leader does, and each process on the node that Pacemaker has chosen.
+    public bool NamesLeader { get; init; }
+
+    public bool Leads { get; init; }
+
+    public bool HasAnswered => Answer is not null || NamesLeader;
+
     // Null if it is not known. A process that Pacemaker may choose is in no group but the board, like an observer.
-    public ElectionRole? Role => Answer?.Role
-        ?? (HasPacemakersTerm ? ElectionRole.Stopping : Elects ? ElectionRole.Candidate : null);
+    public ElectionRole? Role => Leads
+        ? ElectionRole.Leader
+        : Answer?.Role ?? (HasPacemakersTerm ? ElectionRole.Stopping : Elects ? ElectionRole.Candidate : null);
 
     // The operating system's id; null if it is not known.
     public uint? ProcessId => Answer?.ProcessId ?? (IsRandom(Member) ? null : Member.ProcessId);
 
     // Makes one list of the members of the election's three groups.
     public static ElectionProcess[] Merge(
-        IReadOnlyDictionary<CpgMember, Standing?> board, IEnumerable<CpgMember> electing, IEnumerable<CpgMember> chosen)
+        IEnumerable<ElectionProcess> board, IEnumerable<CpgMember> electing, IEnumerable<CpgMember> chosen)
     {
-        List<ElectionProcess> processes = [.. board.Select(static one => new ElectionProcess(one.Key, one.Value))];
+        List<ElectionProcess> processes = [.. board];
         foreach (CpgMember member in electing.OrderBy(IsRandom))
         {
             processes.Add(Take(processes, member) with { Elects = true });
@@ -43,9 +51,11 @@ internal sealed record ElectionProcess(
             one.Member.NodeId == member.NodeId && one is { Elects: false, HasPacemakersTerm: false })];
         ElectionProcess? same = IsRandom(member)
             ? Array.Find(free, static one => one.Answer is { IsInContainer: true, Role: not ElectionRole.Observer })
+                ?? Array.Find(free, static one => one is { NamesLeader: true, ProcessId: null })
                 ?? Array.Find(free, static one => one.ProcessId is null)
                 ?? Array.Find(free, static one => one.Answer is { Role: not ElectionRole.Observer })
-            : Array.Find(free, one => one.ProcessId == member.ProcessId && one.Answer is not { IsInContainer: true });
+            : Array.Find(free, one => one.ProcessId == member.ProcessId && one.Answer is not { IsInContainer: true })
+                ?? Array.Find(free, static one => one is { NamesLeader: true, ProcessId: null });
         _ = same is not null && processes.Remove(same);
         return same ?? new(member, null);
     }

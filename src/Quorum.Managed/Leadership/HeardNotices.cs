@@ -29,6 +29,7 @@ internal sealed class HeardNotices : IDisposable
     private IReadOnlyDictionary<NodeId, ConfiguredNode> _nodes = new Dictionary<NodeId, ConfiguredNode>();
     private LeaderInfo? _leader;
     private ulong? _ownEndedToken;
+    private volatile bool _isIdle;
 
     // publish: gets each change. probe: sends any message to the board. Both are called under the lock, which keeps the
     // changes in order, and must not block.
@@ -42,6 +43,9 @@ internal sealed class HeardNotices : IDisposable
         _expiry = time.CreateTimer(
             _ => Update(static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    // Whether Pacemaker has chosen a node, and each process that reports it says that it has no term.
+    public bool IsIdle => _isIdle;
 
     public void SetNodes(IReadOnlyDictionary<NodeId, ConfiguredNode> nodes) => Update(() => _nodes = nodes);
 
@@ -113,6 +117,8 @@ internal sealed class HeardNotices : IDisposable
             }
 
             Heard? best = _heard.MaxBy(static one => (one.Notice.Token, one.Notice.Value is not null));
+            _isIdle = best is not null
+                && _heard.TrueForAll(one => one.Notice.IsIdle || one.Notice.Token < best.Notice.Token);
             LeaderInfo? leader = best is null ? null : InfoOf(best.Sender.NodeId, best.Notice);
             if (leader != _leader)
             {

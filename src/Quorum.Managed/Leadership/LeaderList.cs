@@ -10,14 +10,18 @@ internal sealed class LeaderList(
     ClusterConfiguration configuration,
     Dictionary<string, LeaderKey?> keys,
     string[] groups,
-    TimeSpan valueTimeout,
+    TimeSpan detailTimeout,
     TimeProvider time)
 {
     // A leader answers a process that joins its board within milliseconds, unless the ring changes.
     private static readonly TimeSpan UsualAnswerTime = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnswerTimeout = LeaderBoard.AnswerTimeout;
 
-    private readonly ConcurrentDictionary<string, ElectionProcess[]> _processes = new(StringComparer.Ordinal);
+    // How long the processes beside a leader get to answer. A healthy one takes milliseconds, and a suspended one
+    // delays each question by this time.
+    private static readonly TimeSpan RoleTimeout = TimeSpan.FromMilliseconds(250);
+
+    private readonly ConcurrentDictionary<string, ElectionProcess[]?> _processes = new(StringComparer.Ordinal);
 
     // When the leader of any election has last answered.
     private long _answeredAt = time.GetTimestamp();
@@ -30,12 +34,14 @@ internal sealed class LeaderList(
 
     public bool HasPacemaker => groups.Contains(PacemakerPresence.Controllers, StringComparer.Ordinal);
 
-    // Whether AskAsync also asks the processes of an election without a leader what they do. They answer while it
-    // waits for a leader, so that takes no more time.
+    // Whether AskAsync also asks the processes of each election what they do.
     public bool AsksRoles { get; set; }
 
-    // The processes of an election in which AskAsync has found no leader. Empty without AsksRoles.
-    public IReadOnlyList<ElectionProcess> ProcessesOf(string election) => _processes.GetValueOrDefault(election, []);
+    // Once this is cancelled, AskAsync returns a leader without the processes beside it.
+    public CancellationToken NoTimeForRoles { get; set; }
+
+    // Empty without AsksRoles. Null if AskAsync has found a leader, and then could not list the processes.
+    public IReadOnlyList<ElectionProcess>? ProcessesOf(string election) => _processes.GetValueOrDefault(election, []);
 
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
         CorosyncConnectionOptions connection, CancellationToken cancellationToken)
@@ -71,18 +77,15 @@ internal sealed class LeaderList(
         await using (cpg.ConfigureAwait(false))
         {
             IReadOnlyList<CpgGroup> groups = await cpg.GetGroupsAsync(cancellationToken).ConfigureAwait(false);
-            TimeSpan valueTimeout = AnswerTimeout;
+            TimeSpan detailTimeout = options.RequestTimeout;
             if (options.RequestTimeout != Timeout.InfiniteTimeSpan && options.RequestTimeout < AnswerTimeout)
             {
-                // A caller with little time must not lose a known leader by the wait for its value.
-                valueTimeout = options.RequestTimeout;
-
                 // Joins and probes wait for the ring. Their limit must not shorten a leader's time to answer.
                 options = options with { RequestTimeout = AnswerTimeout };
             }
 
             string[] names = [.. groups.Select(static group => group.Name)];
-            return new(options, configuration, keys, names, valueTimeout, time);
+            return new(options, configuration, keys, names, detailTimeout, time);
         }
     }
 
@@ -122,42 +125,74 @@ internal sealed class LeaderList(
         {
             await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
             using LeaderQuestion question = new(name, board, configuration.Nodes, time, cancellationToken);
-            if (keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name)) is { } key)
+            LeaderInfo? leader = await FindLeaderAsync(name, question).ConfigureAwait(false);
+            if (AsksRoles)
             {
-                bool hasProcesses = groups.Contains(ElectionGroups.Board(name), StringComparer.Ordinal);
-                if (!hasProcesses || !await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
-                {
-                    // Pacemaker has chosen this node, where the program that will lead has not started yet.
-                    question.NameThisNode(key);
-                    return question.Leader;
-                }
-            }
-            else if (!await WaitForLeaderAsync(question, UsualAnswerTime).ConfigureAwait(false))
-            {
-                // Silence means nothing while corosync delivers no messages. So the leader's time to answer lies
-                // between two probes. The first one also shows that corosync has sent this join to the other nodes.
-                await question.ProbeAsync(options.RequestTimeout, AsksRoles).ConfigureAwait(false);
-                if (!await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
-                {
-                    await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
-                }
+                _processes[name] = leader is null
+                    ? await question.ListProcessesAsync(cancellationToken).ConfigureAwait(false)
+                    : await ListBesideLeaderAsync(question, cancellationToken).ConfigureAwait(false);
             }
 
-            if (AsksRoles && question.Leader is null)
-            {
-                _processes[name] = await question.ListProcessesAsync().ConfigureAwait(false);
-            }
-
-            // The process that has named the leader's node can leave during the wait for the value.
-            LeaderInfo? first = question.Leader;
-            if (question.MayLackValue)
-            {
-                _ = await WaitAsync(question, () => !question.MayLackValue, valueTimeout).ConfigureAwait(false);
-            }
-
-            return question.Leader ?? first;
+            return leader;
         }
     }
+
+    private async Task<LeaderInfo?> FindLeaderAsync(string name, LeaderQuestion question)
+    {
+        if (keys.GetValueOrDefault(ElectionGroups.NamedByPacemaker(name)) is { } key)
+        {
+            bool hasProcesses = groups.Contains(ElectionGroups.Board(name), StringComparer.Ordinal);
+            if (!hasProcesses || !await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
+            {
+                // Pacemaker has chosen this node, where the program that will lead has not started yet.
+                question.NameThisNode(key);
+                return question.Leader;
+            }
+        }
+        else if (!await WaitForLeaderAsync(question, UsualAnswerTime).ConfigureAwait(false))
+        {
+            // Silence means nothing while corosync delivers no messages. So the leader's time to answer lies between
+            // two probes. The first one also shows that corosync has sent this join to the other nodes.
+            await question.ProbeAsync(options.RequestTimeout, AsksRoles).ConfigureAwait(false);
+            if (!await WaitForLeaderAsync(question, AnswerTimeout).ConfigureAwait(false))
+            {
+                await question.ProbeAsync(options.RequestTimeout).ConfigureAwait(false);
+            }
+        }
+
+        // The process that has named the leader's node can leave during the wait for the value.
+        LeaderInfo? first = question.Leader;
+        if (question.MayLackValue)
+        {
+            _ = await WaitAsync(question, () => !question.MayLackValue, Within(AnswerTimeout)).ConfigureAwait(false);
+        }
+
+        return question.Leader ?? first;
+    }
+
+    // Null if corosync does not answer in time, because that must not cost the caller a leader that is known.
+    private async Task<ElectionProcess[]?> ListBesideLeaderAsync(
+        LeaderQuestion question, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource end =
+            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, NoTimeForRoles);
+        try
+        {
+            await question.AskRolesAsync(end.Token).ConfigureAwait(false);
+            _ = await WaitAsync(question, () => question.HaveAllAnswered, Within(RoleTimeout * 2) / 2)
+                .ConfigureAwait(false);
+            return await question.ListProcessesAsync(end.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is QuorumException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    // A caller with little time must not lose a known leader by the wait for its details.
+    private TimeSpan Within(TimeSpan timeout) =>
+        detailTimeout == Timeout.InfiniteTimeSpan || detailTimeout > timeout ? timeout : detailTimeout;
 
     private Task<bool> WaitForLeaderAsync(LeaderQuestion question, TimeSpan timeout) =>
         WaitAsync(question, () => question.Leader is not null, timeout);

@@ -17,7 +17,7 @@ internal sealed class LeaderQuestion : IDisposable
     private List<CpgMember>? _silent;
 
     // The processes that were on the board before this one and have not left, with what each has said of itself.
-    private Dictionary<CpgMember, Standing?>? _standings;
+    private Dictionary<CpgMember, ElectionProcess>? _processes;
 
     public LeaderQuestion(
         string name,
@@ -43,6 +43,8 @@ internal sealed class LeaderQuestion : IDisposable
     public bool MayLackValue => Leader is { Source: LeaderSource.Pacemaker, Value: null, NodeId: var node }
         && _silent?.Exists(one => one.NodeId == node) == true;
 
+    public bool HaveAllAnswered => _processes?.Values.All(static one => one.HasAnswered) == true;
+
     public void NameThisNode(LeaderKey key) => _heard.Read(
         new CpgMessage(_self, Notice.ToBytes(new Notice(LeaderSource.Pacemaker, key.Token, key.Since, null))));
 
@@ -67,14 +69,18 @@ internal sealed class LeaderQuestion : IDisposable
         }
     }
 
+    // Asks each process for its Standing, and does not wait for the answers.
+    public ValueTask AskRolesAsync(CancellationToken cancellationToken) =>
+        _board.SendAsync(Standing.Question.ToArray(), cancellationToken);
+
     // Lists the members of the election's other groups, and joins neither.
-    public async Task<ElectionProcess[]> ListProcessesAsync()
+    public async Task<ElectionProcess[]> ListProcessesAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<CpgMember> electing =
-            await _board.GetMembersAsync(ElectionGroups.Candidates(_name), _cancellationToken).ConfigureAwait(false);
+            await _board.GetMembersAsync(ElectionGroups.Candidates(_name), cancellationToken).ConfigureAwait(false);
         IReadOnlyList<CpgMember> chosen = await _board
-            .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), _cancellationToken).ConfigureAwait(false);
-        return ElectionProcess.Merge(_standings ?? [], electing, chosen);
+            .GetMembersAsync(ElectionGroups.NamedByPacemaker(_name), cancellationToken).ConfigureAwait(false);
+        return ElectionProcess.Merge(_processes?.Values.AsEnumerable() ?? [], electing, chosen);
     }
 
     public void Dispose() => _heard.Dispose();
@@ -97,20 +103,25 @@ internal sealed class LeaderQuestion : IDisposable
                 {
                     _heard.Read(message);
                     _ = _silent?.Remove(message.Sender);
-                    if (_standings?.ContainsKey(message.Sender) == true
-                        && Standing.TryRead(message.Data.Span) is { } standing)
+                    if (_processes?.GetValueOrDefault(message.Sender) is { } sender)
                     {
-                        _standings[message.Sender] = standing;
+                        bool namesLeader = Notice.TryRead(message.Data.Span) is not null;
+                        _processes[message.Sender] = sender with
+                        {
+                            Answer = namesLeader ? null : Standing.TryRead(message.Data.Span) ?? sender.Answer,
+                            NamesLeader = namesLeader,
+                        };
                     }
                 }
                 else if (notification is CpgGroupChanged change)
                 {
                     _heard.Forget(change.Left);
                     _silent = [.. (_silent ?? change.Members).Except([_self, .. change.Left])];
-                    _standings ??= _silent.ToDictionary(static one => one, static Standing? (_) => null);
+                    _processes ??=
+                        _silent.ToDictionary(static one => one, static one => new ElectionProcess(one, null));
                     foreach (CpgMember left in change.Left)
                     {
-                        _ = _standings.Remove(left);
+                        _ = _processes.Remove(left);
                     }
                 }
 

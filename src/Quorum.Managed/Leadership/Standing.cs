@@ -3,7 +3,7 @@ using Quorum.Managed.Ipc;
 
 namespace Quorum.Managed;
 
-// The part that a process plays in an election while it does not lead. The names are sent to other processes.
+// The part that a process plays in an election. The names are sent to other processes.
 internal enum ElectionRole
 {
     // It does not want to lead.
@@ -16,6 +16,9 @@ internal enum ElectionRole
 
     // The work of its last term has outlived its grace.
     Stuck,
+
+    // No process sends this role, because a leader answers with its notice.
+    Leader,
 }
 
 // What a process that does not lead says of itself when "quorum leaders" asks on the board. The command cannot ask in

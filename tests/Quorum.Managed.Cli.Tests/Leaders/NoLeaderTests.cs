@@ -47,7 +47,7 @@ public sealed class NoLeaderTests
     {
         Standing? answer = answers ? new(ElectionRole.Candidate) { ProcessId = 1, IsInContainer = true } : null;
         ElectionProcess[] processes = ElectionProcess.Merge(
-            new Dictionary<CpgMember, Standing?> { [new(new NodeId(1), 0x8000_0001)] = answer },
+            [new(new(new NodeId(1), 0x8000_0001), answer)],
             [new(new NodeId(1), 0x8000_0002)],
             []);
 

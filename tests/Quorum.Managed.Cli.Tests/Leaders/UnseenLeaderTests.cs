@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Cli.Tests;
@@ -24,6 +25,65 @@ public sealed class UnseenLeaderTests
 
         Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
         Assert.That(result.Error, Does.StartWith("quorum: cannot tell who leads").And.Contain("not quorate"));
+    }
+
+    [TestCase("leaders", true)]
+    [TestCase("leaders billing --json", true)]
+    [TestCase("leaders billing", false)]
+    public async Task Minority_whose_quorum_was_forced_does_not_know_who_leads(string command, bool hasObserver)
+    {
+        await using RecordedCluster cluster = WithoutPacemaker();
+        await using CpgConnection observer = await JoinAsync(cluster, hasObserver ? "billing" : null);
+        cluster.Corosync.Cluster.Partition([cluster.Corosync.Node]);
+        cluster.Corosync.Cluster.SetExpectedVotes(1);
+
+        CommandResult result = await cluster.RunAsync(command);
+
+        Assert.That((result.ExitCode, result.Output), Is.EqualTo((2, "")), result.Error);
+        Assert.That(result.Error, Does.StartWith("quorum: cannot tell who leads").And.Contain("without a majority"));
+    }
+
+    // Node 1 is quorate alone. A fenced node can return without Pacemaker, and two such nodes can elect.
+    [TestCase(2, null, ExpectedResult = true)]
+    [TestCase(2, "unclean", ExpectedResult = true)]
+    [TestCase(2, "online", ExpectedResult = true)]
+    [TestCase(2, "without fencing", ExpectedResult = true)]
+    [TestCase(2, "off", ExpectedResult = false)]
+    [TestCase(3, "off", ExpectedResult = true)]
+    public async Task<bool> Leader_on_an_absent_node_is_ruled_out_only_by_fencing(int nodes, string? others)
+    {
+        SimulatedCluster cluster = new(nodes) { Quorum = new() { TwoNode = nodes == 2 } };
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = cluster });
+        cluster.Partition([1]);
+        if (nodes > 2)
+        {
+            cluster.SetExpectedVotes(1);
+        }
+
+        string state = others is "unclean" or "online" ? others : "shutdown";
+        PacemakerView? pacemaker = others is null
+            ? null
+            : RecordedCluster.Parse(FakeCrmMon.Answer(node2: state, node3: state))! with
+            {
+                HasFencing = others != "without fencing",
+            };
+        ClusterView view = await ClusterView.ReadAsync(PatientOptions.At(simulator.Endpoint));
+        Assert.That(view.Quorate, Is.True);
+        return UnseenLeader.IsPossible(view, pacemaker);
+    }
+
+    [Test]
+    public async Task Node_whose_partition_heals_during_the_question_does_not_know_who_leads()
+    {
+        await using RecordedCluster cluster = WithoutPacemaker();
+        cluster.Corosync.Cluster.Partition([cluster.Corosync.Node]);
+        ClusterView before = await ClusterView.ReadAsync(PatientOptions.At(cluster.Corosync.Endpoint));
+        cluster.Corosync.Cluster.Heal();
+        ClusterView after = await ClusterView.ReadAsync(PatientOptions.At(cluster.Corosync.Endpoint));
+        NodeList all = [new(1), new(2), new(3)];
+
+        Assert.That(LeadersCommand.WhyJoinedLate(before, all), Does.Contain("Ask again"));
+        Assert.That(LeadersCommand.WhyJoinedLate(after, all), Is.Null);
     }
 
     // A node that was just cut off says "quorate" until it has formed a ring of its own.
@@ -57,7 +117,8 @@ public sealed class UnseenLeaderTests
         CommandResult named = await cluster.RunAsync("leaders billing");
         CommandResult all = await cluster.RunAsync("leaders");
 
-        Assert.That((named.ExitCode, named.Error), Is.EqualTo((0, "")));
+        Assert.That(named.ExitCode, Is.Zero, named.Error);
+        Assert.That(named.Error, Does.Not.Contain("cannot tell"));
         Assert.That(named.Output, Does.StartWith("billing: node1"));
         Assert.That((all.ExitCode, all.Output), Is.EqualTo((2, named.Output)));
         Assert.That(all.Error, Does.Contain("cannot tell who leads reports,"));

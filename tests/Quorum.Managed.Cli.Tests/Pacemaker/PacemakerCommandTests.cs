@@ -108,6 +108,15 @@ public sealed class PacemakerCommandTests
         Assert.That(result.ExitCode, Is.EqualTo(code));
     }
 
+    [Test]
+    public async Task Name_of_a_guest_node_goes_before_a_host_name_in_an_address()
+    {
+        await using RecordedCluster cluster = new("guest");
+        cluster.Corosync.SetKey("nodelist.node.2.ring0_addr", Protocol.CmapValue.Of("guest.example.test"));
+        CommandResult result = await cluster.RunAsync("check --without guest");
+        Assert.That(result.Output, Does.Contain("guest nodes have no vote"), result.Error);
+    }
+
     [TestCase("", 0)]
     [TestCase(" --services", 1)]
     public async Task Service_with_nowhere_to_go_is_named_and_counts_on_request(string flag, int code)

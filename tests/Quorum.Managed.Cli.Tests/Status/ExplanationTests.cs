@@ -72,6 +72,23 @@ public sealed class ExplanationTests
         Assert.That(run.ExitCode, Is.EqualTo(exitCode), run.ToString());
     }
 
+    [TestCase("db3.example.test", 0, "without node3")]
+    [TestCase("DB3", 0, "without node3")]
+    [TestCase("node1", 0, "without node1")]
+    [TestCase("db3.staging.test", 64, "there is no node")]
+    public async Task Check_without_takes_a_configured_host_name_unless_a_node_has_that_name(
+        string word, int exitCode, string words)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start();
+        simulator.SetKey("nodelist.node.1.ring0_addr", CmapValue.Of("node1"));
+        simulator.SetKey("nodelist.node.2.ring0_addr", CmapValue.Of("db3.example.test"));
+
+        CommandRun run = await AskAsync(simulator, "check", "--without", word);
+
+        Assert.That(run.ExitCode, Is.EqualTo(exitCode), run.ToString());
+        Assert.That(run.Out + run.Error, Does.Contain(words));
+    }
+
     // The connection that judged the stall tells of it too.
     [Test]
     [Category(Lane.Slow)]

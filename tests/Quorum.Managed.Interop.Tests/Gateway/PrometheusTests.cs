@@ -100,9 +100,16 @@ public sealed class PrometheusTests : CorosyncFixture
     }
 
     [Test]
-    public async Task Alert_about_settings_fires_after_15_minutes_and_only_within_one_cluster()
+    public Task Alert_about_settings_fires_after_15_minutes_and_only_within_one_cluster() =>
+        AssertRulesAsync("settings-alert.yml");
+
+    [Test]
+    public Task Alerts_about_a_missing_standby_or_program_do_not_fire_at_a_rolling_restart() =>
+        AssertRulesAsync("leader-alerts.yml");
+
+    private static async Task AssertRulesAsync(string file)
     {
-        string cases = Path.Combine(Repository.Root, "tests/Quorum.Managed.Interop.Tests/Gateway/settings-alert.yml");
+        string cases = Path.Combine(Repository.Root, "tests/Quorum.Managed.Interop.Tests/Gateway", file);
         await using NodeProcess test = NodeProcess.Start(["promtool", "test", "rules", cases], [], keepOutput: true);
         CommandResult result = await test.WaitAsync(Wait.Bound);
         Assert.That(result.ExitCode, Is.Zero, result.ToString());

@@ -19,6 +19,56 @@ public sealed class LeaderBoardTests : SimulatorFixture
     }
 
     [Test]
+    public async Task Disposed_election_names_no_leader_and_says_so_last()
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), CmapValue.Of("version=1 token=7 since=1"));
+        await using LeaderElection observer = new(Name, OptionsAt(1), Time);
+        LeaderInfo? last = null;
+        observer.Changed += (_, leader) => Volatile.Write(ref last, leader);
+        observer.Start();
+        await Wait.UntilAsync(() => Volatile.Read(ref last) is not null, "the leader");
+
+        await observer.DisposeAsync();
+
+        Assert.That(observer.Leader, Is.Null);
+        await Wait.UntilAsync(() => Volatile.Read(ref last) is null, "the last event");
+    }
+
+    // After a heal, the leader's notice comes later than the new ring.
+    [Test]
+    public async Task Silence_counts_only_after_a_second_in_the_same_ring()
+    {
+        await using LeaderElection observer = await ObserveAsync();
+        Nodes.Cluster.Partition([1]);
+        ulong cut = Nodes.Cluster.View(1).RingId.Sequence;
+        await PassUntilAsync(() => observer.HasListenedTo(cut), "a second alone");
+
+        Nodes.Cluster.Heal();
+        ulong healed = Nodes.Cluster.View(1).RingId.Sequence;
+        await Wait.UntilAsync(() => !observer.HasListenedTo(cut), "the new ring");
+
+        Assert.That(observer.HasListenedTo(healed), Is.False);
+        Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.That(observer.HasListenedTo(healed), Is.True);
+    }
+
+    // A process of 0.10.0 does not say whether it has a term, so it may have one.
+    [Test]
+    public async Task Chosen_node_is_idle_only_while_each_process_there_says_so()
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), CmapValue.Of("version=1 token=7 since=1"));
+        await using LeaderElection observer = await ObserveAsync();
+        await Wait.UntilAsync(() => observer.IsLeaderIdle, "the idle node");
+
+        await using CpgConnection other = await JoinAsync(1, ElectionGroups.Board(Name));
+        await other.SendAsync("source=Pacemaker\ntoken=7\nsince=1000\n\n"u8.ToArray());
+        await Wait.UntilAsync(() => !observer.IsLeaderIdle, "the other process");
+
+        await other.SendAsync("source=Pacemaker\ntoken=7\nsince=1000\nidle=yes\n\n"u8.ToArray());
+        await Wait.UntilAsync(() => observer.IsLeaderIdle, "the end of its term");
+    }
+
+    [Test]
     public async Task Leader_gets_its_name_when_a_reload_adds_its_node()
     {
         Nodes[1].SetKey("nodelist.node.1.nodeid", CmapValue.Of(9u));

@@ -63,7 +63,7 @@ public sealed class LeaderObserverTests
         observer.Changed += (_, _) =>
         {
             observer.DisposeAsync().AsTask().Wait();
-            disposed.SetResult();
+            disposed.TrySetResult();
         };
         observer.Start();
         await using LeaderElection leader = new(_name, OptionsFor(1, LeaderSource.Election));

@@ -119,8 +119,48 @@ public sealed class StandingTests : SimulatorFixture
         await Wait.ForAsync(asking);
 
         Assert.That(
-            list.ProcessesOf(Name).Select(static one => (one.Member.NodeId.Value, one.Role)),
+            list.ProcessesOf(Name)!.Select(static one => (one.Member.NodeId.Value, one.Role)),
             Is.EqualTo(new[] { (2u, ElectionRole.Stuck) }));
+    }
+
+    [Test]
+    public async Task Silent_process_beside_a_leader_gets_a_quarter_of_a_second()
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), Key);
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+        await using CpgConnection suspended = await JoinAsync(2, ElectionGroups.Board(Name));
+        list.AsksRoles = true;
+        Task asking = list.AskAsync([Name], default);
+
+        await TimerAsync(0.25);
+        await Wait.ForAsync(suspended.ReadNotificationsAsync().AnyAsync(static one => one is CpgMessage).AsTask());
+        Time.Advance(TimeSpan.FromSeconds(0.25));
+
+        await Wait.ForAsync(asking);
+        Assert.That(list.ProcessesOf(Name)!.Where(static one => one.HasAnswered), Is.Empty);
+    }
+
+    [Test]
+    public async Task Leader_is_named_although_its_processes_cannot_be_listed([Values] bool isLate)
+    {
+        Nodes[1].SetKey(ElectionGroups.NamedByPacemaker(Name), Key);
+        await using CpgConnection process = await JoinAsync(2, ElectionGroups.Board(Name));
+        LeaderList list = await LeaderList.FindAsync(At(1), Time, default);
+        list.AsksRoles = true;
+        Task<IReadOnlyDictionary<string, LeaderInfo?>> asking = list.AskAsync([Name], default);
+        await TimerAsync(1);
+        await process.SendAsync(Notice.ToBytes(new(LeaderSource.Election, 8, DateTimeOffset.UnixEpoch, null)));
+        Assert.That((await Wait.ForAsync(asking))[Name], Is.Not.Null);
+        Assert.That(list.ProcessesOf(Name)!.Single().NamesLeader, "a healthy corosync lists them");
+
+        asking = list.AskAsync([Name], default);
+        await TimerAsync(1);
+        list.NoTimeForRoles = new(canceled: isLate);
+        Refuses = isLate ? null : static (_, _) => CorosyncError.NoMemory;
+        await process.SendAsync(Notice.ToBytes(new(LeaderSource.Election, 8, DateTimeOffset.UnixEpoch, null)));
+
+        Assert.That((await Wait.ForAsync(asking))[Name], Is.Not.Null);
+        Assert.That(list.ProcessesOf(Name), Is.Null);
     }
 
     private async Task<Standing> AskAsync()

@@ -164,10 +164,22 @@ function leaderText(leader, status) {
     return "not known, because this node " + (status.state === "unknown" ? "may not be" : "is not") + " quorate.";
   }
   if (leader.node !== null) {
-    return (leader.leadsHere ? "this node" : leader.name || "node " + leader.node) + ".";
+    return (leader.leadsHere ? "this node" : leader.name || "node " + leader.node) + "." + leaderDetails(leader);
   }
-  return leader.nobodyLeads ? "nobody."
-    : "not known. " + (leader.error ? firstSentence(leader.error) : "See 'quorum leaders'.");
+  if (leader.nobodyLeads) {
+    return "nobody.";
+  }
+  return leader.error ? "not known. " + firstSentence(leader.error)
+    : status.exclusive === false ? "not known, because this node is quorate without a majority."
+    : "not known. See 'quorum leaders'.";
+}
+
+function leaderDetails(leader) {
+  return leader.programLeads === false ? " Pacemaker has chosen it, but no program leads there."
+    : leader.standbys === null ? ""
+    : leader.standbys === 0 ? " No standby."
+    : leader.standbys === 1 ? " 1 standby."
+    : " " + leader.standbys + " standbys.";
 }
 
 function changeLine(time, text, className) {
