@@ -1,17 +1,15 @@
 namespace Quorum.Managed;
 
 // Raises a Changed event on the thread pool, one change at a time and in order. Post may be called under a lock: it
-// only queues. If the handlers are more than LongestQueue changes behind, the oldest changes are dropped, except
-// for the last loss among them.
+// only queues.
 internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
     where T : class?
 {
-    private const int LongestQueue = 1024;
     private readonly Queue<T> _queue = new();
-    private T? _overtakenLoss;
     private bool _running;
 
-    public Func<T, bool> IsLoss { get; init; } = static _ => false;
+    // If the handlers are more changes behind than this, the oldest are dropped. Null keeps all.
+    public int? LongestQueue { get; init; }
 
     public bool IsRunning => Volatile.Read(ref _running);
 
@@ -21,8 +19,7 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
         {
             if (_queue.Count == LongestQueue)
             {
-                T oldest = _queue.Dequeue();
-                _overtakenLoss = IsLoss(oldest) ? oldest : _overtakenLoss;
+                _ = _queue.Dequeue();
             }
 
             _queue.Enqueue(change);
@@ -44,8 +41,7 @@ internal sealed class ChangeDispatcher<T>(Action<T> raise) : IThreadPoolWorkItem
             T? next;
             lock (_queue)
             {
-                (next, _overtakenLoss) = (_overtakenLoss, null);
-                if (next is null && !_queue.TryDequeue(out next))
+                if (!_queue.TryDequeue(out next))
                 {
                     _running = false;
                     return;

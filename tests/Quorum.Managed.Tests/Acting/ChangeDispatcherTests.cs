@@ -4,8 +4,9 @@ namespace Quorum.Managed.Tests;
 
 public sealed class ChangeDispatcherTests
 {
-    [Test]
-    public async Task Handler_that_is_far_behind_gets_the_last_loss_and_the_newest_changes([Values] bool hasLosses)
+    [TestCase(null, 2000)]
+    [TestCase(1024, 1024)]
+    public async Task Handler_that_is_far_behind_gets_all_changes_unless_the_queue_has_a_limit(int? limit, int kept)
     {
         TaskCompletionSource entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource last = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -19,7 +20,7 @@ public sealed class ChangeDispatcherTests
             _ = change is 2000 && last.TrySetResult();
         })
         {
-            IsLoss = change => hasLosses && change is 5 or 7,
+            LongestQueue = limit,
         };
 
         dispatcher.Post(0);
@@ -31,7 +32,6 @@ public sealed class ChangeDispatcherTests
 
         released.Set();
         await Wait.ForAsync(last.Task);
-        int[] first = hasLosses ? [0, 7] : [0];
-        Assert.That(raised, Is.EqualTo(first.Concat(Enumerable.Range(2000 - 1023, 1024))));
+        Assert.That(raised, Is.EqualTo(Enumerable.Range(2001 - kept, kept).Prepend(0)));
     }
 }
