@@ -34,6 +34,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
     private bool _isMissing;
     private bool _wasSlow;
     private bool _hasRead;
+    private bool _mayBeErased;
 
     // The latest time at which the last stall can have ended. Null without a sign of a stall.
     private Moment? _stallEndedBy;
@@ -63,6 +64,12 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         : options.AsksOnce ? "corosync says quorate, and its statistics (cmap) could not be read. "
             + "It may have stalled, and the other nodes may have formed a ring without this one."
         : "corosync's record of its own stalls cannot be read, so its answer counts only after its timeouts.";
+
+    // Why the answer does not count yet, although nothing speaks against it; null if there is nothing to explain.
+    public string? Delay => IsPending && _mayBeErased
+        ? "corosync's statistics were cleared, so they may hide a stall. Its answer counts when the totem token has "
+            + "arrived."
+        : null;
 
     // What ended the last gap.
     public QuorumBasis Basis { get; private set; }
@@ -174,6 +181,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
 
         _hasRead = true;
         _isMissing = read.IsMissing;
+        _mayBeErased = read.Record is { MayBeErased: true };
         bool isTrusted = _isMissing && options.AsksOnce;
         if (read.Record is { } record)
         {
@@ -207,7 +215,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
             : options.AsksOnce ? QuorumBasis.None
             : _timing is not null ? QuorumBasis.Timing
             : QuorumBasis.Fixed;
-        EndIf(confirmed && knows && isRecorded && !_wasSlow, basis);
+        EndIf(confirmed && knows && isRecorded && !_mayBeErased && !_wasSlow, basis);
     }
 
     // A node that was excluded gets no new token in the ring that it still reports. But tokens that were sent to it
@@ -238,7 +246,7 @@ internal sealed class GapJudge(QuorumMonitorOptions options, TimeProvider time)
         IsPending = true;
         _answeredAt = null;
         _unrecordedSince = null;
-        _hasRead = false;
+        _hasRead = _mayBeErased = false;
         _counters = null;
         Basis = QuorumBasis.None;
     }

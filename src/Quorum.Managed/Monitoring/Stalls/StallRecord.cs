@@ -5,6 +5,10 @@ namespace Quorum.Managed;
 // The newest stall that the daemon has recorded; End is null if it has recorded none.
 internal readonly record struct StallRecord(DateTimeOffset? End, TimeSpan Length)
 {
+    // Somebody has cleared the statistics, and nothing in them shows yet that this node is still in its ring. So the
+    // record may be empty although the daemon has just stalled.
+    public bool MayBeErased { get; init; }
+
     // The format R of a time of day is HH:mm:ss, and needs no culture.
     private TimeOnly? EndTime => End is { } end ? TimeOnly.FromDateTime(end.UtcDateTime) : null;
 

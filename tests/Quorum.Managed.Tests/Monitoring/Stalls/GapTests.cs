@@ -192,6 +192,33 @@ public sealed class GapTests
     }
 
     [Test]
+    public void Record_that_may_be_erased_does_not_end_a_gap()
+    {
+        MakeQuorate();
+        _stall = new StallRecord { MayBeErased = true };
+        _time.Advance(TimeSpan.FromSeconds(9));
+        Ask(look: false);
+        Ask();
+        Assert.That(Now.UnknownReason, Is.EqualTo(QuorumUnknownReason.Settling));
+        Assert.That(Now.Error?.Message, Does.Contain("statistics were cleared"));
+
+        _stall = default(StallRecord);
+        Ask();
+        Assert.That((Now.IsQuorate, Now.Error), Is.EqualTo((true, (Exception?)null)));
+    }
+
+    [Test]
+    public void Record_that_may_be_erased_takes_nothing_back_after_a_short_silence()
+    {
+        MakeQuorate();
+        _stall = new StallRecord { MayBeErased = true };
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Ask(look: false);
+        Ask();
+        Assert.That((Now.IsQuorate, _evaluator.Plan.ReadStalls), Is.EqualTo((true, true)));
+    }
+
+    [Test]
     public void The_timeouts_of_a_reload_count_for_the_next_stall()
     {
         MakeQuorate();
