@@ -294,7 +294,7 @@ public enum QuorumAssurance
     /// <summary>
     /// The monitor trusts corosync's answer only after checking that no recent hang or pause of corosync has made it
     /// outdated. It does not trust a quorum that a minority has only because <c>two_node: 1</c> is left over in a
-    /// cluster of more than two nodes. This is the default.
+    /// cluster of more than two nodes, or because corosync miscounts more than 509 votes. This is the default.
     /// </summary>
     /// <remarks>
     /// <para>

@@ -102,7 +102,8 @@ public enum QuorumUnknownReason
     /// <remarks>
     /// With <see cref="QuorumAssurance.Leased"/>, there is then no lease, for example in a two-node cluster that has
     /// lost a node. With <see cref="QuorumAssurance.Live"/>, this occurs only if <c>two_node: 1</c> is left over in a
-    /// cluster that has more than two nodes with votes.
+    /// cluster that has more than two nodes with votes, or if the cluster has more than the 509 votes that corosync can
+    /// count.
     /// </remarks>
     NotExclusive = 11,
 }

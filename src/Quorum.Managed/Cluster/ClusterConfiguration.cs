@@ -22,6 +22,10 @@ internal sealed record ClusterConfiguration(
     // Known even if the votes are lost.
     public bool MayHaveDevice { get; init; }
 
+    // Only if the votes are lost, and corosync may be quorate by mistake: the votes that it probably runs with. They
+    // may take the state Quorate away, but never give a lease or a fencing token.
+    public ConfiguredVotes? PresumedVotes { get; init; }
+
     public QuorumException? Problem =>
         State == ConfigurationState.Lost ? ConfigurationReader.RefusedReloadError() : null;
 
@@ -43,7 +47,7 @@ internal sealed record ClusterConfiguration(
         CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken) =>
         detail == ConfigurationDetail.All
             ? ReadWithSettingsAsync(connection, cancellationToken)
-            : ReadNodesAsync(connection, detail, cancellationToken);
+            : ReadNodesAsync(connection, detail, NodeListKeys.UsualGap, cancellationToken);
 
     // Whether the nodes, their names and their votes are the same.
     public bool HasSameNodes(ClusterConfiguration other) =>
@@ -83,12 +87,12 @@ internal sealed record ClusterConfiguration(
     };
 
     private static async ValueTask<ClusterConfiguration> ReadNodesAsync(
-        CmapConnection connection, ConfigurationDetail detail, CancellationToken cancellationToken)
+        CmapConnection connection, ConfigurationDetail detail, int longestGap, CancellationToken cancellationToken)
     {
         bool onlyVotes = detail == ConfigurationDetail.Votes;
         CmapValue? local = await connection.GetShortAsync(OwnPosition, cancellationToken).ConfigureAwait(false);
         SortedDictionary<int, ConfiguredNode> byPosition =
-            await NodeListKeys.ReadAsync(connection, detail, cancellationToken).ConfigureAwait(false);
+            await NodeListKeys.ReadAsync(connection, detail, longestGap, cancellationToken).ConfigureAwait(false);
         Dictionary<NodeId, ConfiguredNode> nodes = [];
         foreach (ConfiguredNode node in byPosition.Values)
         {
@@ -97,6 +101,15 @@ internal sealed record ClusterConfiguration(
 
         ConfigurationKeys keys = new(connection, cancellationToken);
         ConfiguredVotes? votes = await ConfiguredVotes.ReadAsync(keys, nodes).ConfigureAwait(false);
+
+        // Many emptied sections in a row look like the end of the list. corosync then counts more votes than these.
+        if (longestGap == NodeListKeys.UsualGap && local is not null && votes?.Expected is null
+            && await keys.RunningExpectedAsync().ConfigureAwait(false) > (votes?.CountedSum ?? 0))
+        {
+            return await ReadNodesAsync(connection, detail, NodeListKeys.LongGap, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         return new ClusterConfiguration(
             onlyVotes ? null : await keys.TextAsync("totem.cluster_name").ConfigureAwait(false),
             onlyVotes ? null : await keys.TextAsync("totem.transport").ConfigureAwait(false),
@@ -115,7 +128,8 @@ internal sealed record ClusterConfiguration(
         CmapConnection connection, CancellationToken cancellationToken)
     {
         ClusterConfiguration configuration =
-            await ReadNodesAsync(connection, ConfigurationDetail.All, cancellationToken).ConfigureAwait(false);
+            await ReadNodesAsync(connection, ConfigurationDetail.All, NodeListKeys.UsualGap, cancellationToken)
+                .ConfigureAwait(false);
         ConfigurationKeys keys = new(connection, cancellationToken);
         return configuration with
         {

@@ -29,6 +29,12 @@ internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToke
 
     public ValueTask<bool> IsTwoNodeAsync() => IsOnAsync("quorum.two_node");
 
+    // What votequorum uses, even if a refused reload has deleted the line's key.
+    public ValueTask<bool> IsRunningTwoNodeAsync() => IsOnAsync("runtime.votequorum.two_node");
+
+    // The sum of the votes that votequorum runs with, unless expected_votes or an operator has replaced it.
+    public ValueTask<ulong?> RunningExpectedAsync() => NumberAsync("runtime.votequorum.ev_barrier");
+
     // Null without a quorum device.
     public async ValueTask<string?> DeviceModelAsync() =>
         await TextAsync("quorum.device.model").ConfigureAwait(false) is { Length: > 0 } model ? model : null;

@@ -7,9 +7,12 @@ namespace Quorum.Managed;
 // (protocol-docs/cmap.md, "Listing keys").
 internal static class NodeListKeys
 {
-    // An entry can lack its id, so one missing id does not end the list. With eight, a reading of the votes of three
-    // nodes takes no more requests than a listing would.
-    private const int MissingIdsAtEnd = 8;
+    // An entry can lack its id, so one missing id does not end the list. With seven, a reading of the votes of three
+    // nodes takes about as many requests as a listing would.
+    public const int UsualGap = 7;
+
+    // For a list that seems to lack nodes. It is enough if all sections but one of 32 nodes were emptied.
+    public const int LongGap = 31;
 
     // The limit keeps a service that never ends its list from being read forever.
     private const int MostPositions = 4096;
@@ -18,21 +21,22 @@ internal static class NodeListKeys
     private const int MostLinks = 8;
 
     // The entries that have an id, by their position in the list. A position is not a node id.
+    // longestGap: how many positions in a row may lack an id without ending the list.
     public static async ValueTask<SortedDictionary<int, ConfiguredNode>> ReadAsync(
-        CmapConnection cmap, ConfigurationDetail detail, CancellationToken cancellationToken)
+        CmapConnection cmap, ConfigurationDetail detail, int longestGap, CancellationToken cancellationToken)
     {
         SortedDictionary<int, ConfiguredNode> nodes = [];
         bool readsNames = detail != ConfigurationDetail.Votes;
         int links = MostLinks;
-        for (int position = 0, end = MissingIdsAtEnd; position < end; position++)
+        for (int position = 0, last = longestGap; position <= last; position++)
         {
             if (await NumberAsync(position, "nodeid").ConfigureAwait(false) is not { } value)
             {
                 continue;
             }
 
-            end = position < MostPositions
-                ? position + 1 + MissingIdsAtEnd
+            last = position < MostPositions
+                ? position + 1 + longestGap
                 : throw QuorumErrors.TooManyKeys(ClusterConfiguration.NodeListPrefix, MostPositions);
             if (value.TryGetUInt64(out ulong id) && id <= uint.MaxValue)
             {

@@ -10,9 +10,12 @@ namespace Quorum.Managed;
 // After a refused reload, this decides whether a lease may rest on the ConfiguredVotes that are left.
 internal sealed record RunningVotes(ulong? Expected, bool IsTwoNode, TieBreakerKind TieBreaker, bool HasDevice)
 {
+    // Whether votequorum may call a minority quorate by mistake: ConfiguredVotes.IsQuorateByMistake.
+    public bool MayBeMistaken => Expected > (IsTwoNode ? 2 : ConfiguredVotes.MostExpected);
+
     public static async ValueTask<RunningVotes> ReadAsync(ConfigurationKeys keys) => new(
-        await keys.NumberAsync("runtime.votequorum.ev_barrier").ConfigureAwait(false),
-        await keys.IsOnAsync("runtime.votequorum.two_node").ConfigureAwait(false),
+        await keys.RunningExpectedAsync().ConfigureAwait(false),
+        await keys.IsRunningTwoNodeAsync().ConfigureAwait(false),
         await keys.RunningTieBreakerAsync().ConfigureAwait(false),
         await keys.NumberAsync("runtime.votequorum.qdevice_can_operate").ConfigureAwait(false) is not null);
 

@@ -3,20 +3,21 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
 
-// What it costs a program that asks once to look for a left-over two_node.
+// What it costs a program that asks once to look for a left-over two_node, or for too many votes.
 public sealed class SingleQuestionCostTests : SimulatorFixture
 {
-    [TestCase(1, 1, false, ExpectedResult = 1)]
-    [TestCase(2, 2, true, ExpectedResult = 1)]
-    [TestCase(2, 1, true, ExpectedResult = 1)]
-    [TestCase(3, 3, false, ExpectedResult = 0)]
-    [TestCase(3, 3, true, ExpectedResult = 0)]
-    [TestCase(3, 2, false, ExpectedResult = 2)]
-    public async Task<int> Whole_cluster_costs_at_most_one_more_request(int nodes, int members, bool isTwoNode)
+    [TestCase(1, 1, false, ExpectedResult = 3)]
+    [TestCase(2, 2, true, ExpectedResult = 2)]
+    [TestCase(2, 1, true, ExpectedResult = 2)]
+    [TestCase(3, 3, false, ExpectedResult = 1)]
+    [TestCase(3, 3, true, ExpectedResult = 1)]
+    [TestCase(3, 2, false, ExpectedResult = 3)]
+    public async Task<int> Healthy_cluster_costs_at_most_three_more_requests(int nodes, int members, bool isTwoNode)
     {
         await using QuorumSimulator node =
             QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(nodes), Outgoing = this });
         node.SetKey("quorum.two_node", CmapValue.Of((byte)(isTwoNode ? 1 : 0)));
+        node.SetKey("runtime.votequorum.ev_barrier", CmapValue.Of((uint)nodes));
         NodeList ring = [.. Enumerable.Range(1, members).Select(static id => new NodeId((uint)id))];
         using DaemonRecords records = new(PatientOptions.At(node.Endpoint), Wait.Bound, readsVotes: false)
         {

@@ -7,6 +7,8 @@ public sealed class NodeListKeysTests : RecordedCmapFixture
     [TestCase("3", "nodelist.node.0.nodeid", "nodelist.node.1.nodeid")]
     [TestCase("1 3", "nodelist.node.1.nodeid=two")]
     [TestCase("1 2 3 9", "nodelist.node.10.nodeid=9")]
+    [TestCase("1 2 3 9", "nodelist.node.11.nodeid=9", "runtime.votequorum.ev_barrier=4")]
+    [TestCase("1 2 3 9", "nodelist.node.34.nodeid=9", "runtime.votequorum.ev_barrier=4")]
     public async Task Entry_without_an_id_does_not_end_the_list(string ids, params string[] edits)
     {
         ClusterConfiguration read = await ReadAsync("three", edits);

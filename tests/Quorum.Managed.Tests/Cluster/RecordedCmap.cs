@@ -57,6 +57,23 @@ internal sealed class RecordedCmap : IDisposable
 
     public void Hide(string key) => Assert.That(_keys.Remove(key), key);
 
+    // An edit is KEY=VALUE, or a KEY to delete.
+    public void Edit(IEnumerable<string> edits)
+    {
+        foreach (string edit in edits)
+        {
+            if (edit.Split('=') is [var key, var text])
+            {
+                bool isNumber = uint.TryParse(text, null, out uint number) && $"{number}" == text;
+                Set(key, isNumber ? CmapValue.Of(number) : CmapValue.Of(text));
+            }
+            else
+            {
+                Hide(edit);
+            }
+        }
+    }
+
     // The client must have closed its connection.
     public void Dispose()
     {

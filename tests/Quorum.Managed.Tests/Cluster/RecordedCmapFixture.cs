@@ -1,5 +1,3 @@
-using Quorum.Managed.Protocol;
-
 namespace Quorum.Managed.Tests;
 
 // Reads a recorded configuration, in which a test has changed some keys, as "quorum status" does.
@@ -24,23 +22,10 @@ public abstract class RecordedCmapFixture
         _cmap.Dispose();
     }
 
-    // An edit is KEY=VALUE, or a KEY to delete.
     private protected async Task<ClusterConfiguration> ReadAsync(string recording, params string[] edits)
     {
         _cmap.Show(recording);
-        foreach (string edit in edits)
-        {
-            if (edit.Split('=') is [var key, var text])
-            {
-                bool isNumber = uint.TryParse(text, null, out uint number) && $"{number}" == text;
-                _cmap.Set(key, isNumber ? CmapValue.Of(number) : CmapValue.Of(text));
-            }
-            else
-            {
-                _cmap.Hide(edit);
-            }
-        }
-
+        _cmap.Edit(edits);
         return await _reader.ReadAsync(_connection, default);
     }
 }
