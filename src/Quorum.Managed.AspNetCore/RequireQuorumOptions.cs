@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using Microsoft.Extensions.Configuration;
+
 namespace Quorum.Managed.AspNetCore;
 
 /// <summary>
@@ -22,6 +25,7 @@ public sealed record RequireQuorumOptions
     /// request is aborted. A response that has already started, such as a WebSocket, is aborted immediately. A
     /// SignalR connection over long polling is closed.
     /// </remarks>
+    [ConfigurationIgnore]
     public bool CancelOnLoss { get; init; } = true;
 
     /// <summary>
@@ -29,6 +33,11 @@ public sealed record RequireQuorumOptions
     /// which uses the monitor that was registered without a key.
     /// </summary>
     public string? ServiceKey { get; init; }
+
+    // A null in the configuration must not turn the option off: BoundOptions.cs in Quorum.Managed.
+    /// <summary>Only for .NET's configuration binder. Use <see cref="CancelOnLoss"/>.</summary>
+    [ConfigurationKeyName(nameof(CancelOnLoss)), EditorBrowsable(EditorBrowsableState.Never)]
+    public bool? BoundCancelOnLoss { get => null; init => CancelOnLoss = value ?? CancelOnLoss; }
 
     internal void Validate()
     {

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Quorum.Managed.Hosting;
@@ -12,7 +13,7 @@ namespace Quorum.Managed.Hosting;
 /// <c>{ "Billing": { "Source": "Pacemaker", "Value": "https://node1:5001" } }</c>. See docs/settings.md in the
 /// repository.
 /// </remarks>
-public sealed class LeaderElectionSettings
+public sealed partial class LeaderElectionSettings
 {
     private static readonly LeaderElectionOptions Defaults = new();
 
@@ -111,6 +112,7 @@ public sealed class LeaderElectionSettings
     /// For debuggers and tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
+    [ConfigurationIgnore]
     public TimeSpan ExitDelay { get; set; } = StopRule.DefaultExitDelay;
 
     internal LeaderElectionOptions ToOptions(Action<Exception>? unobservedError) => new()

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Quorum.Managed.Protocol;
@@ -14,7 +15,7 @@ namespace Quorum.Managed.Hosting;
 /// <c>{ "Quorum": { "Endpoint": "/run/quorum", "MaxStaleness": "00:00:02" } }</c>. See docs/settings.md in the
 /// repository.
 /// </remarks>
-public sealed class QuorumMonitorSettings
+public sealed partial class QuorumMonitorSettings
 {
     internal const string DefaultEndpoint = "default";
 
@@ -76,6 +77,7 @@ public sealed class QuorumMonitorSettings
     /// By default, the monitor falls back to V0 if corosync does not support V1. See <see cref="FallBackToV0"/> and
     /// <see cref="QuorumConnectionOptions.Model"/>.
     /// </remarks>
+    [ConfigurationIgnore]
     public QuorumModel Model { get; set; } = Defaults.Connection.Model;
 
     /// <summary>
@@ -127,6 +129,7 @@ public sealed class QuorumMonitorSettings
     /// <see cref="QuorumAssurance.None"/> trusts every answer from corosync, even one that is out of date after a hang.
     /// For details, see <see cref="QuorumMonitorOptions.Assurance"/>.
     /// </remarks>
+    [ConfigurationIgnore]
     public QuorumAssurance Assurance { get; set; } = Defaults.Assurance;
 
     /// <summary>
@@ -135,6 +138,7 @@ public sealed class QuorumMonitorSettings
     /// between zero and one minute.
     /// </summary>
     /// <remarks>For details, see <see cref="QuorumMonitorOptions.LeaseMargin"/>.</remarks>
+    [ConfigurationIgnore]
     public TimeSpan LeaseMargin { get; set; } = Defaults.LeaseMargin;
 
     /// <summary>
@@ -214,6 +218,7 @@ public sealed class QuorumMonitorSettings
     /// tests, see docs/stopping-work.md in the repository.
     /// </para>
     /// </remarks>
+    [ConfigurationIgnore]
     public TimeSpan ExitDelay { get; set; } = StopRule.DefaultExitDelay;
 
     internal static QuorumEndpoint EndpointOf(string text) =>

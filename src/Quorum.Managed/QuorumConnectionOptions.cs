@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
@@ -6,13 +7,14 @@ namespace Quorum.Managed;
 /// The options of a <see cref="QuorumConnection"/>, which specify how it connects to corosync and which notifications
 /// it receives. The options are immutable, and are validated when you connect.
 /// </summary>
-public sealed record QuorumConnectionOptions : CorosyncConnectionOptions
+public sealed partial record QuorumConnectionOptions : CorosyncConnectionOptions
 {
     /// <summary>
     /// Which version of the quorum service's interface to use. corosync calls this version the model. It determines
     /// which notifications the connection receives. Defaults to <see cref="QuorumModel.V1"/>, which requires corosync
     /// 3.1.0 or newer.
     /// </summary>
+    [ConfigurationIgnore]
     public QuorumModel Model { get; init; } = QuorumModel.V1;
 
     /// <summary>

@@ -1,9 +1,11 @@
+using Microsoft.Extensions.Configuration;
+
 namespace Quorum.Managed;
 
 /// <summary>
 /// The options of a <see cref="QuorumMonitor"/>. They are immutable, and are validated when a monitor is created.
 /// </summary>
-public sealed record QuorumMonitorOptions
+public sealed partial record QuorumMonitorOptions
 {
     internal static readonly TimeSpan DefaultMaxStaleness = TimeSpan.FromSeconds(2);
 
@@ -83,6 +85,7 @@ public sealed record QuorumMonitorOptions
     /// Specifies what the monitor verifies before it trusts corosync's answer that this node is quorate. Defaults to
     /// <see cref="QuorumAssurance.Live"/>.
     /// </summary>
+    [ConfigurationIgnore]
     public QuorumAssurance Assurance { get; init; } = QuorumAssurance.Live;
 
     /// <summary>
@@ -101,6 +104,7 @@ public sealed record QuorumMonitorOptions
     /// explains why.
     /// </para>
     /// </remarks>
+    [ConfigurationIgnore]
     public TimeSpan LeaseMargin { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
@@ -223,6 +227,7 @@ public sealed record QuorumMonitorOptions
     /// uses a simulator in the same process.
     /// </para>
     /// </remarks>
+    [ConfigurationIgnore]
     public TimeSpan ExitDelay { get; init; } = StopRule.DefaultExitDelay;
 
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,

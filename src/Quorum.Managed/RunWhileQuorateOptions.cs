@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Configuration;
 
 namespace Quorum.Managed;
 
@@ -6,9 +7,10 @@ namespace Quorum.Managed;
 /// Options that control how <see cref="QuorumMonitor.RunWhileQuorateAsync"/> starts and stops your work. They are
 /// immutable, and are validated when you call that method.
 /// </summary>
-public sealed record RunWhileQuorateOptions
+public sealed partial record RunWhileQuorateOptions
 {
-    private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
+    // Null if the user has not set it.
+    private readonly TimeSpan? _grace;
 
     /// <summary>
     /// The grace period, which is how long your work may take to stop after its cancellation token is cancelled.
@@ -32,10 +34,11 @@ public sealed record RunWhileQuorateOptions
     /// 1.9 s. The default always fits. See "Grace and steps" in docs/timing.md in the repository.
     /// </para>
     /// </remarks>
+    [ConfigurationIgnore]
     public TimeSpan Grace
     {
-        get => _grace.Read(this);
-        init => _grace.Write(this, value);
+        get => _grace ?? TimeSpan.FromSeconds(10);
+        init => _grace = value;
     }
 
     /// <summary>
@@ -51,6 +54,7 @@ public sealed record RunWhileQuorateOptions
     /// <remarks>
     /// With <see cref="Strict"/>, this also applies to work that was cancelled because the lease was about to expire.
     /// </remarks>
+    [ConfigurationIgnore]
     public bool Restart { get; init; } = true;
 
     /// <summary>
@@ -76,7 +80,7 @@ public sealed record RunWhileQuorateOptions
     /// </remarks>
     public bool Strict { get; init; }
 
-    internal bool HasDefaultGrace => _grace.Given is null;
+    internal bool HasDefaultGrace => _grace is null;
 
     // Whether the grace depends on the cluster's timeouts.
     internal bool FitsGrace => Strict && HasDefaultGrace;
@@ -107,7 +111,7 @@ public sealed record RunWhileQuorateOptions
     // For ToString. With Strict, the default grace depends on the cluster.
     private bool PrintMembers(StringBuilder builder)
     {
-        string limit = Strict && _grace.Given is null ? "at most " : "";
+        string limit = Strict && _grace is null ? "at most " : "";
         _ = builder.AppendJoin(
             ", ",
             Member(nameof(Grace), limit + Grace),

@@ -35,6 +35,40 @@ public sealed class BoundOptionsTests
         }
     }
 
+    // The simulator's options decide nothing about a real cluster.
+    [TestCase(typeof(QuorumMonitorOptions))]
+    [TestCase(typeof(QuorumConnectionOptions))]
+    [TestCase(typeof(CpgConnectionOptions))]
+    [TestCase(typeof(RunWhileQuorateOptions))]
+    [TestCase(typeof(LeaderElectionOptions))]
+    [TestCase(typeof(RunWhileLeaderOptions))]
+    [TestCase(typeof(RequireQuorumOptions))]
+    [TestCase(typeof(QuorumMonitorSettings))]
+    [TestCase(typeof(LeaderElectionSettings))]
+    public void Key_that_is_null_keeps_its_default_or_is_refused(Type type)
+    {
+        // Connecting refuses the strategy None.
+        IEnumerable<string> weakened =
+            from property in type.GetProperties()
+            where IsOption(property) && property.PropertyType.IsValueType && property.Name != nameof(WaitStrategy)
+            let bound = ReadNull(property.Name).Get(type)!
+            where Describe(bound) != Describe(Activator.CreateInstance(type)) && IsAccepted(bound)
+            select property.Name;
+        Assert.That(weakened, Is.Empty);
+    }
+
+    [Test]
+    public void Grace_that_is_null_is_unset() =>
+        Assert.That(ReadNull("Grace").Get<RunWhileQuorateOptions>(), Is.EqualTo(new RunWhileQuorateOptions()));
+
+    [Test]
+    public void Key_that_is_null_keeps_what_the_program_has_set()
+    {
+        QuorumMonitorSettings settings = new() { Assurance = QuorumAssurance.Leased };
+        ReadNull("Assurance").Bind(settings);
+        Assert.That(settings.Assurance, Is.EqualTo(QuorumAssurance.Leased));
+    }
+
     [Test]
     public void Binding_a_monitor_changes_no_other_options()
     {
@@ -63,6 +97,32 @@ public sealed class BoundOptionsTests
 
     private static bool IsOptions(Type type) => type.Name.EndsWith("Options", StringComparison.Ordinal);
 
+    // Settings are checked when they become options.
+    private static bool IsAccepted(object bound)
+    {
+        const BindingFlags any = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        try
+        {
+            object options = Call(bound, "ToOptions") ?? bound;
+            _ = Call(options, "Validate");
+            return true;
+        }
+        catch (TargetInvocationException e) when (e.InnerException is ArgumentException)
+        {
+            return false;
+        }
+
+        static object? Call(object target, string name) => target.GetType().GetMethod(name, any) is { } method
+            ? method.Invoke(target, new object?[method.GetParameters().Length])
+            : null;
+    }
+
+    private static bool IsOption(PropertyInfo property) =>
+        property.CanWrite && !property.IsDefined(typeof(ConfigurationKeyNameAttribute));
+
+    private static IConfigurationRoot ReadNull(string key) =>
+        new ConfigurationBuilder().AddInMemoryCollection([new(key, null), new("Other", "1")]).Build();
+
     private static IConfigurationRoot Read(params string[] keys) =>
         new ConfigurationBuilder().AddCommandLine(keys).Build();
 
@@ -77,7 +137,7 @@ public sealed class BoundOptionsTests
     // For each property: a line of configuration, and the options with that value.
     private static IEnumerable<(string Key, object Options)> WithOneValue(Type type)
     {
-        foreach (PropertyInfo property in type.GetProperties().Where(static each => each.CanWrite))
+        foreach (PropertyInfo property in type.GetProperties().Where(IsOption))
         {
             Type kind = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
             IEnumerable<(string, object)> values = IsOptions(kind)
@@ -97,8 +157,8 @@ public sealed class BoundOptionsTests
     {
         object[] values =
         [
-            true, false, 65536, 7u, "text", TimeSpan.FromSeconds(10), new[] { 110u }, QuorumEndpoint.Path("/run/other"),
-            IpcAddress.Abstract("other"), new[] { IpcAddress.Path("/run/other") },
+            true, false, 65536, 7u, "text", TimeSpan.Zero, TimeSpan.FromSeconds(10), new[] { 110u },
+            QuorumEndpoint.Path("/run/other"), IpcAddress.Abstract("other"), new[] { IpcAddress.Path("/run/other") },
         ];
         return type.IsEnum ? Enum.GetValues(type).Cast<object>()
             : type == typeof(object) ? []
