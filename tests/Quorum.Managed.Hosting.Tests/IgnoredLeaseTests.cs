@@ -2,10 +2,11 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Quorum.Managed.Testing;
 
 namespace Quorum.Managed.Hosting.Tests;
 
-/// <summary>A host does not start if it was asked for a lease that its monitor does not have.</summary>
+/// <summary>A host does not start if it was asked for a lease or strict work that its monitor lacks.</summary>
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
 public sealed class IgnoredLeaseTests
 {
@@ -134,10 +135,67 @@ public sealed class IgnoredLeaseTests
         return RunAsync();
     }
 
+    [Test]
+    public Task Strict_beside_plain_services_is_refused(
+        [Values("true", " True", "yes", "1")] string value, [Values("Live", "Leased")] string assurance)
+    {
+        (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = (value, assurance);
+        Services.AddQuorumMonitor(Keys.GetSection("Quorum"));
+        AddService(isStrict: false);
+        return AssertStrictRefusedAsync("Quorum:Strict");
+    }
+
+    [Test]
+    public Task Strict_without_any_lease_is_refused([Values] bool passesSection)
+    {
+        Keys["Quorum:Strict"] = "true";
+        _ = passesSection ? Services.AddQuorumMonitor(Keys.GetSection("Quorum")) : Services.AddQuorumMonitor();
+        return AssertStrictRefusedAsync("Quorum:Strict");
+    }
+
+    [Test]
+    public Task Strict_is_refused_although_another_monitor_has_strict_work()
+    {
+        Keys["East:Strict"] = "true";
+        Services.AddKeyedQuorumMonitor("east", Keys.GetSection("East")).AddKeyedQuorumMonitor("west", AskForLease);
+        AddService(isStrict: false, "east");
+        AddService(isStrict: true, "west");
+        return AssertStrictRefusedAsync("East:Strict");
+    }
+
+    [TestCase("false", false)]
+    [TestCase("true", true)]
+    [TestCase("true", true, false)]
+    [TestCase("true", Description = "direct calls only")]
+    public Task Strict_that_can_have_its_effect_lets_the_host_start(string value, params bool[] services)
+    {
+        (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = (value, "Leased");
+        Services.AddQuorumMonitor(Keys.GetSection("Quorum"));
+        Array.ForEach(services, isStrict => AddService(isStrict));
+        return RunAsync();
+    }
+
+    [Test]
+    public Task Strict_service_on_a_monitor_of_another_class_lets_the_host_start()
+    {
+        (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = ("true", "Leased");
+        Services.AddQuorumMonitor(Keys.GetSection("Quorum"));
+        Services.AddKeyedSingleton<IQuorumMonitor>("other", static (_, _) => new FakeQuorumMonitor());
+        AddService(isStrict: false);
+        AddService(isStrict: true, "other");
+        return RunAsync();
+    }
+
     private static void AskForLease(QuorumMonitorSettings settings) => settings.Assurance = QuorumAssurance.Leased;
 
     private Task AssertRefusedAsync(string named) => Assert.ThatAsync(
         RunAsync, Throws.TypeOf<OptionsValidationException>().With.Message.Contains(named + " asks for a lease"));
+
+    private Task AssertStrictRefusedAsync(string key) => Assert.ThatAsync(
+        RunAsync, Throws.TypeOf<OptionsValidationException>().With.Message.Contains(key + " asks for strict work"));
+
+    private void AddService(bool isStrict, string? key = null) => Services.AddSingleton<IHostedService>(
+        provider => new Idle(provider.GetRequiredKeyedService<IQuorumMonitor>(key), isStrict));
 
     private async Task RunAsync()
     {
@@ -148,4 +206,10 @@ public sealed class IgnoredLeaseTests
     }
 
     private sealed record Reader(QuorumMonitorOptions Options);
+
+    private sealed class Idle(IQuorumMonitor monitor, bool isStrict)
+        : QuorateBackgroundService(monitor, new() { Strict = isStrict })
+    {
+        protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) => Task.CompletedTask;
+    }
 }
