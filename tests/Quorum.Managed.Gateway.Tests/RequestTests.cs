@@ -102,6 +102,29 @@ public sealed class RequestTests
         }
     }
 
+    // {0} is the gateway's own port.
+    [TestCase("page.example:{0}", "421")]
+    [TestCase("PAGE.example.:{0}", "421")]
+    [TestCase("localhost.page.example:{0}", "421")]
+    [TestCase("127.0.0.1.page.example:{0}", "421")]
+    [TestCase("xn--.example:{0}", "421")]
+    [TestCase("localhost:{0}", "200")]
+    [TestCase("localhost.:{0}", "200")]
+    [TestCase("127.0.0.1:{0}", "200")]
+    [TestCase("[::1]:{0}", "200")]
+    [TestCase("node1:{0}", "200")]
+    [TestCase("host.containers.internal:{0}", "200")]
+    [TestCase("proxy.example", "200")]
+    [TestCase("proxy.example:443", "200")]
+    public async Task Name_of_a_web_page_is_refused_on_loopback(string host, string code)
+    {
+        await using Stream stream = await _gateway.ConnectAsync();
+        string named = string.Format(CultureInfo.InvariantCulture, host, new Uri(_gateway.Address).Port);
+        await stream.WriteAsync(Encoding.ASCII.GetBytes($"GET /status HTTP/1.1\r\nHost: {named}\r\n\r\n"));
+        using StreamReader reader = new(stream);
+        Assert.That(await Wait.ForAsync(reader.ReadLineAsync()), Does.StartWith("HTTP/1.1 " + code));
+    }
+
     [Test]
     public async Task Longest_request_is_answered()
     {

@@ -51,6 +51,9 @@ public sealed class FakeCrmMon
     /// <summary>The variable with which a program finds this one first.</summary>
     public KeyValuePair<string, string> SearchPath { get; }
 
+    /// <summary>The variables with which a gateway finds this program, and shows its answers even as root.</summary>
+    public KeyValuePair<string, string>[] ForGateway => [SearchPath, new("QUORUM_GATEWAY_SHOW_PACEMAKER", "1")];
+
     /// <summary>An answer about three nodes. The words are attributes that are true.</summary>
     public static string Answer(
         string node1 = "online", string node2 = "online", string node3 = "online", string cluster = "") => $"""

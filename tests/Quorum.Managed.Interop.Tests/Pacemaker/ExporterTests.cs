@@ -68,7 +68,8 @@ public sealed partial class ExporterTests
         _cluster = cluster;
         await using NodeProcess exporter = cluster.Script(
             "exec", "1", "ha_cluster_exporter", "--web.listen-address=127.0.0.1:9664");
-        await using NodeProcess gateway = cluster.Script("exec", "1", GatewayProcess.Program, "--listen", "9764");
+        await using NodeProcess gateway = cluster.Script(
+            "exec", "1", "env", "QUORUM_GATEWAY_SHOW_PACEMAKER=1", GatewayProcess.Program, "--listen", "9764");
 
         foreach (string resource in Resources)
         {
