@@ -34,7 +34,7 @@ public sealed partial record RunWhileQuorateOptions
 {
     /// <summary>Only for .NET's configuration binder. Use <see cref="Grace"/>.</summary>
     [ConfigurationKeyName(nameof(Grace)), EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan? BoundGrace { get => null; init => _grace = value ?? _grace; }
+    public TimeSpan? BoundGrace { get => null; init => _grace.Given = value ?? _grace.Given; }
 
     /// <summary>Only for .NET's configuration binder. Use <see cref="Restart"/>.</summary>
     [ConfigurationKeyName(nameof(Restart)), EditorBrowsable(EditorBrowsableState.Never)]

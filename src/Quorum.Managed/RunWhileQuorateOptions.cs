@@ -9,8 +9,7 @@ namespace Quorum.Managed;
 /// </summary>
 public sealed partial record RunWhileQuorateOptions
 {
-    // Null if the user has not set it.
-    private readonly TimeSpan? _grace;
+    private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
 
     /// <summary>
     /// The grace period, which is how long your work may take to stop after its cancellation token is cancelled.
@@ -37,8 +36,8 @@ public sealed partial record RunWhileQuorateOptions
     [ConfigurationIgnore]
     public TimeSpan Grace
     {
-        get => _grace ?? TimeSpan.FromSeconds(10);
-        init => _grace = value;
+        get => _grace.Read(this);
+        init => _grace.Write(this, value);
     }
 
     /// <summary>
@@ -80,7 +79,7 @@ public sealed partial record RunWhileQuorateOptions
     /// </remarks>
     public bool Strict { get; init; }
 
-    internal bool HasDefaultGrace => _grace is null;
+    internal bool HasDefaultGrace => _grace.Given is null;
 
     // Whether the grace depends on the cluster's timeouts.
     internal bool FitsGrace => Strict && HasDefaultGrace;
@@ -111,7 +110,7 @@ public sealed partial record RunWhileQuorateOptions
     // For ToString. With Strict, the default grace depends on the cluster.
     private bool PrintMembers(StringBuilder builder)
     {
-        string limit = Strict && _grace is null ? "at most " : "";
+        string limit = Strict && _grace.Given is null ? "at most " : "";
         _ = builder.AppendJoin(
             ", ",
             Member(nameof(Grace), limit + Grace),

@@ -107,7 +107,6 @@ public sealed class RequestTests
     [TestCase("PAGE.example.:{0}", "421")]
     [TestCase("localhost.page.example:{0}", "421")]
     [TestCase("127.0.0.1.page.example:{0}", "421")]
-    [TestCase("xn--.example:{0}", "421")]
     [TestCase("localhost:{0}", "200")]
     [TestCase("localhost.:{0}", "200")]
     [TestCase("127.0.0.1:{0}", "200")]

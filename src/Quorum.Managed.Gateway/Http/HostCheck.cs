@@ -20,8 +20,7 @@ internal sealed class HostCheck(IEnumerable<string> ownNames)
 
     public bool IsForeign(HttpContext context)
     {
-        // Request.Host would decode an international name, and throw if it is malformed.
-        HostString host = new(context.Request.Headers.Host.ToString());
+        HostString host = context.Request.Host;
         return context.Connection.LocalIpAddress is { } local && IsLoopback(local)
             && (host.Port ?? HttpPort) == context.Connection.LocalPort
             && CanBelongToPage(host.Host.TrimEnd('.'));
