@@ -141,11 +141,15 @@ internal sealed partial class Checker
         double nodeLists = Math.Sign(pairs) + (options.IncludeNames ? 2 : 0) + (HasManyMonitors ? 1 : 0)
             + RepairReadings(client) + newLists;
         int nodes = client.Process.Node.Configuration.Nodes;
+
+        // If corosync expects more votes than the list has, the list is read again, with a longer search for its end.
+        bool seemsShort = client.Process.Node.Daemon!.Votes.Barrier > client.Process.Node.Configuration.AllVotes;
+        int perList = seemsShort ? 58 + (6 * nodes) : 17 + (3 * nodes);
         return service switch
         {
             Service.Quorum => 1.3 * (pairs + Math.Max(asked, 1 + (Window / options.EffectiveProbeInterval))),
             Service.VoteQuorum => 2,
-            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * (16 + (3 * nodes))),
+            Service.Cmap => (3 * (pairs + timeouts)) + (nodeLists * perList),
             _ => (2 * pairs) + (client.IsElection ? 30 : 2),
         };
     }

@@ -141,6 +141,7 @@ internal sealed partial class Checker
         }
 
         Moment since = Moment.Later(QuietSince(client), daemon.TroubledUntil + LongestPause);
+        since = options.Assurance == QuorumAssurance.Live ? Moment.Later(TokenAfterClearingBy(daemon), since) : since;
         Timing longest = world.Setup.Longest;
         bool isWhole = MissesNobody(client, daemon.Totem.Ring) && client.FirstRing == (daemon.Totem.Ring, false);
         TimeSpan limit = options.Assurance switch

@@ -51,6 +51,7 @@ internal sealed partial class Checker
             !daemon.IsSynchronising || daemon.Totem.EnteredAt > asked || daemon.HasStalled || !daemon.Runs
                 || Moment.Later(daemon.TroubledUntil, process.WellSince) > asked - Slack || Scheduler.IsBusy
                 || daemon.ServesSince > asked || !daemon.IsListening || Cluster.Configuration.IsOld
+                || TokenAfterClearingBy(daemon) > asked
                 || process.Machine.Suspended > TimeSpan.Zero || (single is not null && Now - asked < QuickAnswer * 1.5),
             $"{process} asks once while a ring is being finished, and waits for {Now - asked}");
     }

@@ -29,7 +29,8 @@ internal sealed partial class Checker
         UserProcess process = session.Client.Process;
         QuorumMonitorOptions? options = session.Client.Published?.Options;
         bool isJudged = options is { Assurance: QuorumAssurance.Live, RecoverySettleTime: null };
-        bool mayDoubt = session.Daemon.HasStalled || process.Machine.Suspended > TimeSpan.Zero;
+        bool mayDoubt = session.Daemon.HasStalled || session.Daemon.ClearedAt is not null
+            || process.Machine.Suspended > TimeSpan.Zero;
         Require(
             options is null || session.Client != process.MonitorClient
             || (isRecord ? isJudged : options.Assurance == QuorumAssurance.Leased || (isJudged && mayDoubt)),

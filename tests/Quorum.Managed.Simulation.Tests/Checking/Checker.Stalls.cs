@@ -15,6 +15,10 @@ internal sealed partial class Checker
     private static bool IsStallUndated(Daemon daemon) => daemon.LastStall is var (woke, length)
         && daemon.Node.Machine.WallClockSetAt is { Ticks: > 0 } setAt && setAt > woke - length - LongestPause;
 
+    // docs/design.md: after the statistics were cleared, a gap ends only when a token has come. Null without that.
+    private Moment? TokenAfterClearingBy(Daemon daemon) =>
+        daemon.ClearedAt + WithDrift(world.Setup.Longest.Hold * 2) + TimeSpan.FromSeconds(0.5);
+
     private void CheckGap(Client client, QuorumMonitorOptions options, QuorumSnapshot now, QuorumSnapshot last)
     {
         UserProcess process = client.Process;

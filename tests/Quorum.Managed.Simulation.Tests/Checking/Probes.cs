@@ -43,7 +43,11 @@ internal sealed partial class MonitorCore
             }
 
             client.Readings.KnowsTiming |= read.Timing is not null;
-            Checker.Require(!options.AsksOnce || read.Votes is null, $"{process} reads all votes for one question");
+            Checker.Require(
+                !options.AsksOnce || read.Votes is null
+                    || (process.Node.Configuration.Option == VoteOption.TwoNode
+                        && process.Node.Daemon?.Votes.Barrier != 2),
+                $"{process} reads all votes for one question");
             if (read.Timing is { } timing && options.Assurance == QuorumAssurance.Leased)
             {
                 client.NoteTiming(this, process.World.Checker.TimingWith(timing.Consensus));
