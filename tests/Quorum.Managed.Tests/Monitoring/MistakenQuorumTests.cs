@@ -47,7 +47,7 @@ public sealed class MistakenQuorumTests(bool asksOnce) : EvaluatorFixture
     [TestCase("three-refused", Expected + "765", 1u, 2u)]
     [TestCase("two", "quorum.device.model=net quorum.device.votes=600" + Expected + "602", 1u, 2u)]
     public async Task Majority_stays_quorate(string recording, string edits, params uint[] members) =>
-        Assert.That((await JudgeAsync(recording, edits, members)).IsQuorate);
+        AssertQuorate(await JudgeAsync(recording, edits, members));
 
     [TestCase("two_node", "")]
     [TestCase("two_node", TwoHeavy + Expected + "510")]
@@ -55,13 +55,17 @@ public sealed class MistakenQuorumTests(bool asksOnce) : EvaluatorFixture
     [TestCase("two_node-refused-without-option", Expected + "4", Description = "each node had two votes")]
     [TestCase("voteless-refused-without-node3", TwoNode)]
     public async Task Node_of_a_real_pair_stays_quorate(string recording, string edits) =>
-        Assert.That((await JudgeAsync(recording, edits, 1)).IsQuorate);
+        AssertQuorate(await JudgeAsync(recording, edits, 1));
 
     private static void AssertMistake(QuorumSnapshot snapshot, string cause)
     {
         Assert.That(snapshot.UnknownReason, Is.EqualTo(QuorumUnknownReason.NotExclusive));
         Assert.That(snapshot.Error?.Message, Does.Contain(cause));
     }
+
+    // A single question fails with any error.
+    private void AssertQuorate(QuorumSnapshot snapshot) =>
+        Assert.That((snapshot.IsQuorate, asksOnce ? snapshot.Error : null), Is.EqualTo((true, (Exception?)null)));
 
     private async Task<QuorumSnapshot> JudgeAsync(string recording, string edits, params uint[] members)
     {
