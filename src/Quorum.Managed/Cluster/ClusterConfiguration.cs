@@ -104,7 +104,7 @@ internal sealed record ClusterConfiguration(
 
         // Many emptied sections in a row look like the end of the list. corosync then counts more votes than these.
         if (longestGap == NodeListKeys.UsualGap && local is not null && votes?.Expected is null
-            && await keys.RunningExpectedAsync().ConfigureAwait(false) > (votes?.CountedSum ?? 0))
+            && await keys.RunningExpectedAsync().ConfigureAwait(false) > (votes?.MostVotes ?? 0))
         {
             return await ReadNodesAsync(connection, detail, NodeListKeys.LongGap, cancellationToken)
                 .ConfigureAwait(false);
