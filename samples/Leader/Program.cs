@@ -6,8 +6,8 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
-// 15 s fits three nodes at default timing. With Pacemaker, write settings.Source = LeaderSource.Pacemaker instead.
-builder.Services.AddLeaderElection("billing", static settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+// With Pacemaker, add a second argument: settings => settings.Source = LeaderSource.Pacemaker
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<Invoices>();
 await builder.Build().RunAsync();
 

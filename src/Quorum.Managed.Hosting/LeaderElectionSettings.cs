@@ -31,8 +31,8 @@ public sealed partial class LeaderElectionSettings
     /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting any value makes
     /// the processes elect the leader, even if Pacemaker is running. Set or change it only while all nodes are members
     /// of the cluster, or two processes can lead at once. Must be greater than zero and at most ten minutes, or
-    /// <see langword="null"/>. Defaults to <see langword="null"/>, which uses corosync's consensus timeout, but at most
-    /// 4.4 s, which is that timeout on three nodes at default timing.
+    /// <see langword="null"/>. Defaults to <see langword="null"/>, which means 15 s and does not select the election.
+    /// On three nodes at default timing, that keeps the leader working when another node dies.
     /// </summary>
     /// <remarks>
     /// <para>

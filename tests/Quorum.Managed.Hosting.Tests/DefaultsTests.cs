@@ -23,6 +23,7 @@ public sealed class DefaultsTests
     {
         LeaderElectionOptions options = isHosted ? new LeaderElectionSettings().ToOptions(null) : new();
         Assert.That(options.LeaseDuration, Is.Null);
+        Assert.That(options.LeaseDurationOrDefault.TotalSeconds, Is.EqualTo(15));
         Assert.That(options.Connection.ConnectTimeout.TotalSeconds, Is.EqualTo(5));
         Assert.That(options.Connection.RequestTimeout.TotalSeconds, Is.EqualTo(5));
     });

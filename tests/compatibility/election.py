@@ -7,6 +7,9 @@ quorum exec --leader of the previous release runs on node 1 of a real cluster, a
 append to one file, so the order of its lines shows an overlap without any clock. A folder in place of a commit is a
 checkout that has been built.
 
+The releases first have their default lease durations, and meet before each fault. Then both have the duration that the
+changelog's upgrade step sets, and each also starts while the other's leader is cut off.
+
 Exit codes: 0 the releases share the election, 1 they do not, 2 it could not run, 3 the git history lacks a commit.
 """
 import argparse
@@ -67,11 +70,16 @@ class Candidate:
         self.release, self.node, self.journal = release, node, journal
         folder = shutil.copytree(output(checkout, 'Cli'), journal.path.with_name(release))
         self.quorum = [f'{ROOT}/tests/cluster', 'exec', str(node), 'nice', '-n', '-15', f'{folder}/quorum']
+        self.options: list[str] = []
         self.start()
+
+    def stop(self) -> None:
+        self.process.terminate()
+        self.journal.wait_until(lambda: self.process.poll() is not None, 'the end of exec')
 
     def start(self) -> None:
         self.process = subprocess.Popen(
-            [*self.quorum, 'exec', '--restart', '--leader', ELECTION, '--stop-grace', '3s', '--',
+            [*self.quorum, 'exec', '--restart', '--leader', ELECTION, '--stop-grace', '3s', *self.options, '--',
              'sh', '-c', COMMAND, self.release, str(self.journal.path)], stdin=subprocess.DEVNULL)
 
     def ask_for_leader(self) -> int | None:
@@ -84,8 +92,14 @@ def hand_over(fault: str, leader: Candidate, follower: Candidate, journal: Journ
                        f'the release "{follower.release}" naming the leader')
     # For longer than a candidate waits before it leads, if it has overlooked the leader.
     journal.wait_for_work(leader.release, lines=200)
-    if fault == 'cut':
+    if fault in ('cut', 'start during a cut'):
+        if fault != 'cut':
+            # Neither can then learn the other's duration.
+            follower.stop()
+            journal.wait_for_work(leader.release)
         cluster('partition', leader.node, f'{follower.node} 3')
+        if fault != 'cut':
+            follower.start()
         journal.wait_for_work(follower.release)
         cluster('heal')
         cluster('wait', '1 2 3', 'yes')
@@ -114,6 +128,15 @@ def main() -> None:
         for fault in 'SIGTERM', 'SIGKILL', 'cut':
             hand_over(fault, former, today, journal)
             hand_over(fault, today, former, journal)
+
+        # The upgrade step. The leader restarts last.
+        former.options = today.options = ['--lease-duration', '15s']
+        today.stop()
+        today.start()
+        hand_over('SIGTERM', former, today, journal)
+        hand_over('start during a cut', today, former, journal)
+        hand_over('start during a cut', former, today, journal)
+        hand_over('SIGTERM', today, former, journal)
         journal.wait_for_work(former.release)
 
 

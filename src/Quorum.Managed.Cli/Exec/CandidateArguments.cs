@@ -17,10 +17,10 @@ internal sealed class CandidateArguments
 
     private readonly Option<TimeSpan?> _duration = ParsedOption.Duration(
         "--lease-duration",
-        "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. For "
-        + "example, 15s on three nodes keeps CMD running when another node dies. In return, replacing a dead leader "
-        + "takes longer. Default: corosync's consensus timeout, but at most 4.4s. A shorter value is raised to the "
-        + "default. The maximum is 10m. To avoid two leaders, use the same value on all nodes. Set or change it "
+        "With --leader: how long an elected leader keeps leading while it hears nothing from the cluster. "
+        + "Default: 15s, which keeps CMD running when another node dies, on three nodes at default timing. A shorter "
+        + "value replaces a dead leader sooner, down to corosync's consensus timeout or 4.4s, whichever is shorter. "
+        + "The maximum is 10m. To avoid two leaders, use the same value on all nodes. Set or change it "
         + "only while all nodes are members of the cluster. This option selects an election instead of Pacemaker, so "
         + "it cannot be combined with --leader-source pacemaker.",
         TimeSpan.Zero,

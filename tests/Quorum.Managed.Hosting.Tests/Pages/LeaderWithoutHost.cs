@@ -14,7 +14,7 @@ internal static class LeaderWithoutHost
             signal.Cancel = true;
             stop.Cancel();
         });
-        await using LeaderElection election = new("billing", new() { LeaseDuration = TimeSpan.FromSeconds(15) });
+        await using LeaderElection election = new("billing");
         try
         {
             await election.RunWhileLeaderAsync(work, cancellationToken: stop.Token);

@@ -10,9 +10,8 @@ internal static class TwoJobs
 {
     public static void AddJobs(HostApplicationBuilder builder)
     {
-        static void SetLease(LeaderElectionSettings settings) => settings.LeaseDuration = TimeSpan.FromSeconds(15);
-        builder.Services.AddLeaderElection("billing", SetLease).AddHostedService<BillingJob>();
-        builder.Services.AddLeaderElection("reports", SetLease).AddHostedService<ReportsJob>();
+        builder.Services.AddLeaderElection("billing").AddHostedService<BillingJob>();
+        builder.Services.AddLeaderElection("reports").AddHostedService<ReportsJob>();
     }
 }
 

@@ -36,6 +36,9 @@ internal sealed class Actors : IAsyncDisposable
                     Connection = PatientOptions.At(endpoint),
                     Source = LeaderSource.Election,
 
+                    // A term then ends with its node's lease, and the tests need not wait for the next leader.
+                    LeaseDuration = TimeSpan.FromMilliseconds(1),
+
                     // On a busy machine, late work must fail its test, and not end the runner.
                     ExitDelay = Timeout.InfiniteTimeSpan,
                 })),

@@ -11,6 +11,7 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
 {
     private const int Stop = 19;
     private const int Continue = 18;
+    private const int DefaultSeconds = 15;
 
     // LeaderPeer takes it so, because nothing else sends it.
     private const int StarvePool = 17;
@@ -22,11 +23,13 @@ internal sealed class Candidates(CorosyncCluster cluster, string file, Random? r
     public string[] Durations { get; init; } = ["0"];
 
     public TimeSpan LongestDuration =>
-        TimeSpan.FromSeconds(Durations.Max(static seconds => double.Parse(seconds, CultureInfo.InvariantCulture)));
+        TimeSpan.FromSeconds(Durations.Max(
+            static seconds => seconds == "0" ? DefaultSeconds : double.Parse(seconds, CultureInfo.InvariantCulture)));
 
     public void Start(int node, int clockError = 0)
     {
-        string peer = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
+        string? otherBuild = _started % 2 == 1 ? Environment.GetEnvironmentVariable("QUORUM_LEADER_PEER") : null;
+        string peer = Path.Combine(otherBuild ?? AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         string seed = random?.Next().ToString(CultureInfo.InvariantCulture) ?? "";
         string duration = Durations[_started % Durations.Length];
         _processes[node] = cluster.Node(node).StartUrgent("sh", "-c", string.Create(

@@ -18,7 +18,8 @@ namespace Quorum.Managed.Interop.Tests.Election;
 /// <para>With QUORUM_LEADER_WHIMS=1 the programs also return, throw, resign and refuse tokens at random, and some start
 /// in the middle of a fault. QUORUM_LEADER_TOKEN is the <c>token</c> of corosync.conf, in milliseconds.
 /// QUORUM_LEADER_NODES is the size of the cluster. QUORUM_LEADER_DURATIONS has the lease durations that the processes
-/// take in turn, such as "15 0 10": seconds, or 0 for the default.</para>
+/// take in turn, such as "15 0 10": seconds, or 0 for the default. QUORUM_LEADER_PEER is the folder of another
+/// release's TestPeer, which every second process then runs.</para>
 /// </remarks>
 [Category(Lane.Leaders)]
 [NotWith(Surroundings.Bullseye, "Elections need corosync 3.1.6.")]
@@ -100,9 +101,9 @@ public sealed class LeaderFaultTests : CorosyncFixture
         static IEnumerable<LeaderFault> EachKind(LeaderFault[] all, Random random) =>
             Shuffle(all, random).Take(all.Length * Rounds.Factor);
 
-        // A leader uses the shortest duration. With four values for three nodes, that is not always the default.
+        // A leader uses the shortest duration. With four values for three nodes, that is not always 4 s.
         await Task.WhenAll(
-            PlayAsync(Rounds.Seed, "15 10 12 0", hasWhims: false, EachKind),
+            PlayAsync(Rounds.Seed, "0 10 12 4", hasWhims: false, EachKind),
             PlayAsync(Rounds.Seed, "0", hasWhims: true, EachKind));
     }
 

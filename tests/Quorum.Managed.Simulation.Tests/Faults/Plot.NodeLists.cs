@@ -10,7 +10,7 @@ internal sealed partial class Plot
     {
         await CalmAsync();
         UserProcess? leader = world.Checker.Leader;
-        bool isKept = !world.HasHadBursts && world.Setup.Durations.All(one => one >= world.Setup.LongEnough);
+        bool isKept = !world.HasHadBursts && world.Setup.AreDurationsLongEnough;
         world.Checker.ExpectTermKept(isKept ? leader : null);
         for (int count = Chance.Of(1, 2, 3); count > 0; count--)
         {

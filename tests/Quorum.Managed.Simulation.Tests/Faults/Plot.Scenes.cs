@@ -17,7 +17,7 @@ internal sealed partial class Plot
         bool elects = setup is { CanHaveLeader: true, PacemakerStart: null };
         bool hasSides = Cluster.Nodes.Length >= 3;
         bool isPlain = !setup.HasExec && setup.Configuration.Option == VoteOption.None && !Cluster.LosesMessages;
-        bool hasDuration = setup.LongestDuration > Timing.Exclusion;
+        bool hasDuration = elects && setup.LongestDuration > Timing.Exclusion;
         bool isLive = hasSides && setup.Assurances.Contains(QuorumAssurance.Live);
         return
         [
@@ -31,8 +31,8 @@ internal sealed partial class Plot
             .. Times(setup.HasHosts ? 12 : 2, !setup.HasExec, HangsAsync),
             .. Times(5, isLive, ClockAsync),
             .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
-            .. Times(150, isFirst && hasSides && setup.Durations.All(one => one >= setup.LongEnough), OutlastAsync),
-            .. Times(20, hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
+            .. Times(150, isFirst && hasSides && setup.AreDurationsLongEnough, OutlastAsync),
+            .. Times(20, elects && hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
             .. Times(20, Cluster.Nodes.Length == 3 && hasDuration, ComebackAsync),
             .. Times(30, hasSides && hasDuration, SoonBackAsync),
             .. Times(15, setup.ChangesNodeList, ResizeAsync),

@@ -64,13 +64,19 @@ internal sealed class Setup
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
 
         TimeSpan any = Chance.Seconds(1, 15);
-        Durations = !CanHaveLeader || PacemakerStart is not null || Brevity > 1 || Chance.OneIn(2) ? [null]
+        Durations = !CanHaveLeader || PacemakerStart is not null ? [null]
+            : Brevity > 1 || Chance.OneIn(2) ? [Chance.Of<TimeSpan?>(null, NoDuration, NoDuration)]
             : HasTwoElections || Chance.OneIn(2) ? [Chance.Of(LongEnough, LongEnough, LongEnough, any)]
-            : [LongEnough, LongEnough, Chance.Of<TimeSpan?>(null, null, any, LongEnough * 1.5)];
-        LongestDuration = Durations.Max().GetValueOrDefault();
+            : Chance.OneIn(3) ? [null, NoDuration]
+            : [LongEnough, LongEnough, Chance.Of<TimeSpan?>(null, NoDuration, any, LongEnough * 1.5)];
+        LongestDuration =
+            CanHaveLeader && Sources is not [LeaderSource.Pacemaker] ? Durations.Max(EffectOf) : TimeSpan.Zero;
     }
 
     public static QuorumMonitorOptions DefaultMonitor { get; } = new();
+
+    // So short that a leader has only its monitor's lease. It also stands for the default before version 0.11.
+    private static TimeSpan NoDuration => TimeSpan.FromMilliseconds(1);
 
     // What SUSE's cluster stack sets.
     private static Timing Suse => new(TimeSpan.FromSeconds(5), Retransmits: 10);
@@ -121,8 +127,11 @@ internal sealed class Setup
     // Each process chooses its LeaseDuration from these.
     public TimeSpan?[] Durations { get; }
 
-    // Zero if no process has one.
+    // Zero if no process can be elected, or if all have NoDuration.
     public TimeSpan LongestDuration { get; }
+
+    public bool AreDurationsLongEnough =>
+        CanHaveLeader && PacemakerStart is null && Durations.All(one => EffectOf(one) >= LongEnough);
 
     // A LeaseDuration that outlasts one fault of another node, with the longest grace. docs/timing.md: "A quorum device
     // adds the time that it takes to vote."
@@ -172,6 +181,10 @@ internal sealed class Setup
     public TimeSpan TimeToRecover => Longest.Token + (HasElection ? Longest.ElectionWait : Longest.Consensus)
         + TimeSpan.FromSeconds(9) + LongestDuration;
 
+    // The duration that a value of the option LeaseDuration gives.
+    public static TimeSpan EffectOf(TimeSpan? option) =>
+        option == NoDuration ? TimeSpan.Zero : option ?? TimeSpan.FromSeconds(15);
+
     public Configuration FileOf(int node) =>
         Raised.Has(node) ? Configuration with { Timing = _raisedTiming } : Configuration;
 
@@ -191,7 +204,7 @@ internal sealed class Setup
         + (Configuration.IsDeviceDown ? "the device is down; " : "")
         + $"daemons lack: {Configuration.Lack}; "
         + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
-        + $"lease durations: {string.Join(' ', Durations.Distinct().Select(static one => Story.Of(one ?? default)))}; "
+        + $"lease durations: {string.Join(' ', Durations.Distinct().Select(static one => Story.Of(EffectOf(one))))}; "
         + $"hosts: {HasHosts}; exec: {HasExec}; work: {string.Join(' ', Habits.Distinct())}";
 
     private static VoteOption OptionFor(int nodes) =>

@@ -70,8 +70,8 @@ internal abstract class UserProcess : SimulatedProcess
 
     public LeaderElectionOptions? ElectionOptions { get; }
 
-    // Zero for the default.
-    public TimeSpan LeaseDuration => ElectionOptions?.LeaseDuration ?? TimeSpan.Zero;
+    public TimeSpan LeaseDuration =>
+        ElectionOptions is null || FollowsPacemaker ? TimeSpan.Zero : Setup.EffectOf(ElectionOptions.LeaseDuration);
 
     public bool AlwaysElects => ElectionOptions is { Source: LeaderSource.Election } or { LeaseDuration: not null };
 

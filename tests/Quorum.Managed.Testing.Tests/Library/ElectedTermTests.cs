@@ -28,6 +28,44 @@ public sealed class ElectedTermTests : SimulatorFixture
         term.LeaveAndEndIfLast();
     }
 
+    // A leader leaves 2 % and 0.1 s of the duration unused, and its last renewal can be 1.3 s older than the loss.
+    [Test]
+    public async Task Default_term_lasts_almost_15_s_without_messages()
+    {
+        await using LeaderElection election = Create(1, null);
+        SharedTerm term = await LeadAsync(election);
+
+        LoseMessages();
+        Moment lost = Time.Now();
+        await TickUntilAsync(() => term.RenewOrExpire() - Time.Now() < TimeSpan.FromSeconds(1));
+        TimeSpan? length = term.RenewOrExpire() - lost;
+        term.LeaveAndEndIfLast();
+        Assert.That(length, Is.InRange(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(15)));
+    }
+
+    [Test]
+    public async Task Default_duration_that_is_too_short_is_logged_with_the_value_to_set()
+    {
+        ConcurrentQueue<string> warnings = [];
+        await using LeaderElection election = Create(1, null);
+        election.Status.Warned += warnings.Enqueue;
+        SharedTerm term = await LeadAsync(election);
+
+        await TickUntilAsync(() => !warnings.IsEmpty);
+        term.LeaveAndEndIfLast();
+        Assert.That(warnings.Single(), Does.Contain("is 15 s").And.Match(@"This cluster needs 4\d s"));
+    }
+
+    [Test]
+    public async Task Cluster_of_one_node_needs_no_longer_duration()
+    {
+        await using SimulatorGroup one =
+            SimulatorGroup.Start(new SimulatedCluster(1), new() { TokenTimeout = TimeSpan.FromSeconds(10) });
+        await using ElectionLease lease = new(PatientOptions.At(one[1].Endpoint), Time);
+        await TickUntilAsync(() => lease.Current is not null);
+        Assert.That(lease.NeededDuration, Is.Null);
+    }
+
     [Test]
     public async Task Long_term_ends_soon_when_corosync_says_no()
     {
@@ -109,7 +147,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         await older.SendAsync(new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0).ToBytes());
         await Wait.UntilAsync(() => !warnings.IsEmpty, "the warning");
         term.LeaveAndEndIfLast();
-        Assert.That(warnings.Single(), Does.Contain("node 2 has the default").And.Contain("600 s"));
+        Assert.That(warnings.Single(), Does.Contain("node 2 has at most 4.4 s").And.Contain("600 s"));
     }
 
     [Test]

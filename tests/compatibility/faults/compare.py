@@ -48,7 +48,7 @@ INTENDED = []
 COMMAND = ('trap "echo $0 stopped; exit 0" TERM; echo $0 start; '
            'while :; do echo $0 write; sleep 0.1 & wait $!; done')
 EXECS = {'exec-live': ['--restart'], 'exec-once': [], 'exec-strict': ['--restart', '--strict'],
-         'exec-leader': ['--restart', '--leader', '{name}-exec']}
+         'exec-leader': ['--restart', '--leader', '{name}-exec', '--lease-duration', '4s']}
 
 
 def compile_programs(former):

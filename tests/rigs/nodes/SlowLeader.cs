@@ -6,7 +6,7 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddLeaderElection("billing", static settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<SlowLeader>();
 await builder.Build().RunAsync();
 

@@ -123,7 +123,7 @@ class Cluster:
         return [other for other in self.nodes if other is not node]
 
     def delay_starts_of_corosync(self):
-        """For a case that has the default lease duration, and counts stops. A corosync that is back before all others
+        """For a case that has a monitor's short lease, and counts stops. A corosync that is back before all others
         have noticed its absence can hold up messages for longer than that lease: see docs/systemd.md."""
         for node in self.nodes:
             node.edit("corosync", "[Service]\nExecStartPre=sleep 3\n")

@@ -109,30 +109,30 @@ def test_next_of_five_nodes_does_not_wait_for_the_lease_duration(cluster):
             step(node)
 
 
-def test_longer_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(cluster):
+def test_default_lease_outlasts_a_node_that_returns_to_one_node_before_the_other(cluster):
     cluster.boot()
-    default = Program(cluster, "quorum-leader@default", 0).enable()
-    longer = Program(cluster, UNIT, 0).enable(manual.lease_duration())
-    # The program with the default lease shows that the fault has happened. That depends on when it last renewed.
+    short = Program(cluster, "quorum-leader@short", 0).enable(options("--lease-duration 4s"))
+    default = Program(cluster, UNIT, 0).enable()
+    # The program with the short lease shows that the fault has happened. That depends on when it last renewed.
     for restarts in range(1, 16):
-        node = next(node for node in cluster.nodes if node not in (default.leader(), longer.leader()))
-        route = f"blackhole 10.77.0.{longer.leader().number}"
-        with longer.undisturbed():
+        node = next(node for node in cluster.nodes if node not in (short.leader(), default.leader()))
+        route = f"blackhole 10.77.0.{default.leader().number}"
+        with default.undisturbed():
             # The second link may come up as soon as the first is up. A longer cut would be a fault of the network.
             node.run(f"""systemctl stop corosync; ip route add {route}; systemctl start corosync
                 until journalctl _PID=$(pidof corosync) | grep -q 'PMTUD link change'; do sleep 0.1; done
                 ip route delete {route}""")
             cluster.until_whole()
-            default.leader()
-        if len(default.events()) > 1:
+            short.leader()
+        if len(short.events()) > 1:
             break
-    # The default lease can also end a moment after the cluster is whole again.
-    with longer.undisturbed():
-        default.leader()
-    history = " ".join(event.what for event in default.events())
-    assert history != "started", f"none of {restarts} restarts has ended the default lease, so this case shows nothing"
-    assert re.fullmatch("(started stopping finished )+started", history), default.events()
-    cluster.notes.append(f"restart {restarts} has ended the default lease")
+    # The short lease can also end a moment after the cluster is whole again.
+    with default.undisturbed():
+        short.leader()
+    history = " ".join(event.what for event in short.events())
+    assert history != "started", f"none of {restarts} restarts has ended the short lease, so this case shows nothing"
+    assert re.fullmatch("(started stopping finished )+started", history), short.events()
+    cluster.notes.append(f"restart {restarts} has ended the short lease")
 
 
 def test_quorum_device_outlasts_the_programs_that_need_its_vote(cluster):

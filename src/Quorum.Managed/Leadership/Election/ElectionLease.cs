@@ -49,8 +49,11 @@ internal sealed class ElectionLease : IAsyncDisposable
     // Null while the timeouts are not known.
     public LeaseFacts? Facts => _monitor.LeaseFacts;
 
+    // Null also with fewer than three nodes, where no duration lets a leader outlast another node.
     public NeededDuration? NeededDuration =>
-        Facts is { } facts ? new(facts.Timing, _monitor.Votes is { HasDevice: true }) : null;
+        Facts is { } facts && _monitor.Votes is not { VotingNodes: 1 or 2 }
+            ? new(facts.Timing, _monitor.Votes is { HasDevice: true })
+            : null;
 
     public bool IsInquorate => _monitor.Current.State == QuorumState.Inquorate;
 

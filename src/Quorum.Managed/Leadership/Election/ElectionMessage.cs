@@ -25,7 +25,7 @@ internal enum ElectionMessageKind : byte
 // takes another version number: older members then see a sender that may lead, and wait for it.
 //
 // Number tells the sender's own messages apart. Clock and HighestToken are for ElectionClock. Duration: the
-// sender's lease duration, zero for the default. LedRing: the number of the present ring if a leader has had a lease of
+// sender's lease duration; see LeaseDurations. LedRing: the number of the present ring if a leader has had a lease of
 // it, else zero.
 internal readonly record struct ElectionMessage(
     ElectionMessageKind Kind,

@@ -75,5 +75,5 @@ internal static class ElectionReasons
         TextOf(needed.Advised) + (needed.HasDevice ? " plus the time that the quorum device takes to vote" : "");
 
     private static string TextOf(TimeSpan duration) =>
-        duration == TimeSpan.Zero ? "the default" : Durations.Format(duration);
+        duration == TimeSpan.Zero ? "at most 4.4 s (the default before version 0.11)" : Durations.Format(duration);
 }

@@ -288,9 +288,8 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     }
 
     // Extends the term while nothing renews it, up to the lease duration after the last renewal. It extends by at most
-    // the default lengths (Hold, and the monitor's lease), counted from allReadAt, when no event of the group was
-    // waiting to be read. A candidate that has joined since then waits that long in any case, even if it knows only the
-    // default.
+    // the short lengths (Hold, and the monitor's lease), counted from allReadAt, when no event of the group was waiting
+    // to be read. A candidate that has joined since then waits that long in any case, whatever its own duration.
     public void Extend(Moment now, Moment allReadAt, LeaseFacts lease)
     {
         Renew(now, null);
@@ -354,7 +353,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
     private bool IsOfRing(QuorumLease? lease, Moment now) => lease is { } one && one.Ring == _ring && now < one.End;
 
     // Whether a new term may rest on this lease: it is of the current ring, and no leader can be left outside of that
-    // ring. A lease of quorum begins when the default leases outside of its ring are over. Longer leases must be over
+    // ring. A lease of quorum begins when the short leases outside of its ring are over. Longer leases must be over
     // too, and before the claim: the claim's confirmation then shows that no later ring has renewed them.
     private bool MayBeginWith(QuorumLease? lease, Moment now) =>
         IsOfRing(lease, now)

@@ -9,7 +9,7 @@ internal sealed class ElectionSource(
     TimeProvider time,
     PacemakerPresence? pacemaker = null) : ILeaderSource
 {
-    private readonly LeaseDurations _durations = new(options.LeaseDuration ?? TimeSpan.Zero);
+    private readonly LeaseDurations _durations = new(options.LeaseDurationOrDefault);
     private ElectionMember? _member;
     private bool _isMemoryReported;
 
