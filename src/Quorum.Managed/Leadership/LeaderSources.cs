@@ -12,7 +12,7 @@ internal static class LeaderSources
         switch (options.Source)
         {
             case LeaderSource.Pacemaker:
-                return new PacemakerSource(name, options, connector, time);
+                return new PacemakerSource(name, options, connector, time, new MonitorClock());
             case LeaderSource.Election:
             case LeaderSource.Automatic when options.LeaseDuration is not null:
                 return new ElectionSource(name, options, connector, time);

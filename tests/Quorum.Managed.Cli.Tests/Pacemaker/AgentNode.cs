@@ -13,7 +13,7 @@ internal sealed class AgentNode : IDisposable
     public static readonly string[] Tools =
         ["corosync-cmapctl", "corosync-cpgtool", "crm_attribute", "crm_resource", "cibadmin"];
 
-    private static readonly string[] Small = ["cat", "date", "grep", "mkdir", "mv", "rm", "sed", "sleep", "tr"];
+    private static readonly string[] Small = ["cat", "cut", "grep", "mkdir", "mv", "rm", "sed", "sleep", "tr"];
 
     private readonly string[] _shell;
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-agent-").FullName;
@@ -33,6 +33,8 @@ internal sealed class AgentNode : IDisposable
 
         File.Copy(Path.Combine(Repository.Root, "deploy/pacemaker/leader"), Agent);
         Write("map/runtime.votequorum.this_node_id", "runtime.votequorum.this_node_id (u32) = 1");
+        SetClock(1_800_000_000);
+        Install("date", "cat clock");
         // The stand-ins always answer, but on a busy machine not always within the 2 s that a stop gives them.
         Install("timeout", """shift; exec "$@" """);
         Install(
@@ -133,6 +135,9 @@ internal sealed class AgentNode : IDisposable
         Install("crm_mon", "cat fencing");
     }
 
+    /// <summary>Sets the wall clock, in seconds since 1970. It stands still.</summary>
+    public void SetClock(long seconds) => Write("clock", $"{seconds}\n");
+
     /// <summary>A tool is there and fails.</summary>
     public void Break(string tool)
     {
@@ -152,6 +157,9 @@ internal sealed class AgentNode : IDisposable
 
     /// <summary>corosync ends, and loses its keys.</summary>
     public void StopCorosync() => Directory.Delete(InFolder("map"), recursive: true);
+
+    /// <summary>corosync restarts, and so loses the agent's key.</summary>
+    public void LoseKey() => File.Delete(InFolder("map/quorum_managed.leader.billing"));
 
     /// <summary>A program of this node and one of another node act by the key.</summary>
     public void StartProgram() =>

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Quorum.Managed.Interop.Tests.Pacemaker;
 
 /// <summary>
@@ -39,7 +41,7 @@ public sealed class PromisedTokenTests
         TokenAlone,
         state: "4000000000001\n",
         key: "version=1 token=4000000000001 since=1799101875 hung=fence",
-        nextToken: "4000000000002");
+        lastToken: 4000000000001);
 
     // Written by the agent of 0.9.9.
     [Test]
@@ -47,9 +49,9 @@ public sealed class PromisedTokenTests
         TokenAndTime,
         state: "4000000000003 billing 1799101893\n",
         key: "version=1 token=4000000000003 since=1799101893 hung=fence",
-        nextToken: "4000000000004");
+        lastToken: 4000000000003);
 
-    private static async Task TakeOverAsync(string configuration, string state, string key, string nextToken)
+    private static async Task TakeOverAsync(string configuration, string state, string key, long lastToken)
     {
         await using PacemakerCluster cluster = await PacemakerCluster.StartAsync(2);
 
@@ -81,7 +83,8 @@ public sealed class PromisedTokenTests
 
         await OnAsync(1, "crm_resource", "--move", "--resource", "billing", "--node", "node2");
         await cluster.RunAsync("settle", "1");
-        Assert.That(await OnAsync(2, "corosync-cmapctl", "-g", Key), Does.Contain($" token={nextToken} "));
+        string nextToken = (await OnAsync(2, "corosync-cmapctl", "-g", Key)).Split(" token=")[1].Split(' ')[0];
+        Assert.That(long.Parse(nextToken, CultureInfo.InvariantCulture), Is.GreaterThan(lastToken));
         Assert.That(cluster.Fencings, Is.Empty);
 
         // The agent restores a token from its state file. So only this shows that it still uses the stored entry, which

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Simulation.Tests;
@@ -20,6 +21,7 @@ internal sealed class Pacemaker(World world)
     private readonly string _hung = Chance.Of("", " hung=fence", " hung=ignore");
     private Daemon? _chosen;
     private ulong _token;
+    private Moment _chosenAt;
     private Moment? _stoppingSince;
     private Moment? _fenceAt;
     private Moment? _garbledUntil;
@@ -29,12 +31,17 @@ internal sealed class Pacemaker(World world)
 
     public bool HasStarted { get; private set; }
 
+    // False for an agent before version 0.11.
+    public bool HasTokenForEachTerm { get; } = !Chance.OneIn(3);
+
     // In maintenance mode it fences nobody.
     public bool IsInMaintenance { get; set; }
 
     public static bool Names(Daemon daemon, ulong token) =>
         daemon.Keys.TryGetValue(Key, out CmapValue key) && key.TryGetText(out string? text)
-        && text.StartsWith($"version=1 token={token} ", StringComparison.Ordinal);
+        && text.Split(' ', '=') is ["version", "1", "token", string first, "since", ..]
+        && ulong.TryParse(first, CultureInfo.InvariantCulture, out ulong start)
+        && (start == token || (start < token && text.Contains("uptime", StringComparison.Ordinal)));
 
     // Null unless this daemon has it among its groups.
     public Moment? RunsSince(Daemon daemon) =>
@@ -158,10 +165,15 @@ internal sealed class Pacemaker(World world)
     private void Choose(Daemon daemon)
     {
         DateTimeOffset now = Machine.TrueWallClock;
-        _token = Math.Max((ulong)now.ToUnixTimeMilliseconds(), Math.Max(_token, world.HighestStoredToken) + 1);
+
+        // Terms take ten tokens a second, by a clock that can be fast.
+        ulong used = HasTokenForEachTerm ? _token + (ulong)((Scheduler.Now - _chosenAt).TotalSeconds * 11) + 1 : _token;
+        _token = Math.Max((ulong)now.ToUnixTimeMilliseconds(), Math.Max(used, world.HighestStoredToken) + 1);
+        _chosenAt = Scheduler.Now;
+        string uptime = HasTokenForEachTerm ? $" uptime={(long)(daemon.Node.Machine.Uptime.TotalSeconds * 100)}" : "";
         (_chosen, _stoppingSince, _fenceAt, _garbledUntil) = (daemon, null, null, null);
         Story.Tell($"Pacemaker chooses {daemon.Node}");
-        daemon.SetKey(Key, $"version=1 token={_token} since={now.ToUnixTimeSeconds()}{_hung}");
+        daemon.SetKey(Key, $"version=1 token={_token} since={now.ToUnixTimeSeconds()}{_hung}{uptime}");
         world.Cluster.Disturb();
     }
 
@@ -185,7 +197,7 @@ internal sealed class Pacemaker(World world)
         {
             _chosen = null;
         }
-        else if (world.HighestStoredToken > _token || _garbledUntil < Scheduler.Now)
+        else if (world.HighestStoredToken > Math.Max(_token, world.Checker.LastToken) || _garbledUntil < Scheduler.Now)
         {
             // The administrator sets the parameter "above", as the library's error says.
             TryMove();

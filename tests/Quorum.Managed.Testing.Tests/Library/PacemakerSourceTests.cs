@@ -258,6 +258,100 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         Assert.That((hasOvertaken, text is null, changed.IsCompleted), Is.EqualTo((true, true, true)));
     }
 
+    // The clock stands still unless the source waits, so each term begins as soon as it can after the last one.
+    [Test]
+    public async Task Each_term_has_a_higher_token_even_in_a_new_process()
+    {
+        PausableClock boot = new();
+        Moment start = boot.Now();
+        Nodes[1].SetKey(Key, KeyOfStartAt(start));
+        boot.Advance(TimeSpan.FromMinutes(1));
+
+        ulong[] tokens = [await TokenOfTermAsync(boot), await TokenOfTermAsync(boot), await TokenOfTermAsync(boot)];
+        Assert.That(tokens, Is.Ordered.And.Unique.And.All.GreaterThanOrEqualTo(608));
+        Assert.That(tokens[^1], Is.EqualTo(7 + (long)((boot.Now() - start).TotalSeconds * 10)));
+    }
+
+    // That agent can give the next node the key's token plus one.
+    [Test]
+    public async Task Terms_under_an_older_agent_keep_the_token_of_the_key()
+    {
+        PausableClock boot = new();
+        Nodes[1].SetKey(Key, Chosen);
+        boot.Advance(TimeSpan.FromMinutes(1));
+        Assert.That(await TokenOfTermAsync(boot), Is.EqualTo(7));
+    }
+
+    [Test]
+    public async Task Refusal_with_a_token_of_this_start_needs_no_restart_of_the_resource()
+    {
+        PausableClock boot = new();
+        Nodes[1].SetKey(Key, KeyOfStartAt(boot.Now()));
+        boot.Advance(TimeSpan.FromMinutes(1));
+        Assert.That(await TokenOfTermAsync(boot, above: 607), Is.GreaterThan(607));
+    }
+
+    // With hung=ignore, another node can lead while this one still has its key.
+    [Test]
+    public async Task Process_does_not_outbid_a_later_start_by_waiting()
+    {
+        PausableClock boot = new();
+        Nodes[1].SetKey(Key, KeyOfStartAt(boot.Now()));
+        using CancellationTokenSource stop = new();
+        ElectionReports reports = new();
+        Task leading = CreateSource(boot).LeadAsync(new(6008, null, reports), stop.Token);
+
+        await PassUntilAsync(
+            () =>
+            {
+                boot.Advance(TimeSpan.FromHours(1));
+                return leading.IsCompleted || reports.Failures.Count(IsRefusal) > 2;
+            },
+            "three attempts");
+        await stop.CancelAsync();
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
+
+        static bool IsRefusal(Exception? error) => error?.Message.EndsWith("above=6008", StringComparison.Ordinal) == true;
+    }
+
+    // A store would keep the token of a wrong clock, and refuse all later leaders. The key's own token is announced,
+    // because observers learn of the key's end by that one.
+    [Test]
+    public async Task Clock_of_the_user_does_not_change_the_token()
+    {
+        MonitorClock boot = new();
+        Moment start = boot.Now();
+        Nodes[1].SetKey(Key, KeyOfStartAt(start));
+        Time.Advance(TimeSpan.FromDays(10_000));
+        ILeaderSource source =
+            LeaderSources.Create(Name, OptionsAt(1) with { Source = LeaderSource.Pacemaker }, ConnectorAt(1), Time);
+
+        ILeaderTerm term = await PassUntilAsync(source.LeadAsync(new(0, null, new ElectionReports()), default), "a term");
+        await term.EndAsync(staysCandidate: false);
+        Assert.That(term.Token, Is.InRange(8, 8 + ((boot.Now() - start).TotalSeconds * 10)));
+        Assert.That(term.NoticeToken, Is.EqualTo(7));
+    }
+
+    private static CmapValue KeyOfStartAt(Moment start) =>
+        CmapValue.Of($"version=1 token=7 since=1 uptime={start.Nanoseconds / 10_000_000}");
+
+    // Each term gets a new source. The boot clock moves only while that source waits for it.
+    private async Task<ulong> TokenOfTermAsync(PausableClock boot, ulong above = 0)
+    {
+        TimeSpan wait = TimeSpan.FromMilliseconds(105);
+        Task<ILeaderTerm> leading = CreateSource(boot).LeadAsync(new(above, null, new ElectionReports()), default);
+        await PassShortWaitsUntilAsync(
+            () =>
+            {
+                boot.Advance(boot.IsArmed(TimeSpan.Zero, wait) ? wait : TimeSpan.Zero);
+                return leading.IsCompleted;
+            },
+            "the term");
+        ILeaderTerm term = await leading;
+        await term.EndAsync(staysCandidate: false);
+        return term.Token;
+    }
+
     private void ChangeCandidates(CpgMember[] left, CpgMember[] joined) =>
         ChangeGroup(ElectionGroups.Candidates(Name), left, joined);
 
@@ -327,5 +421,6 @@ public sealed class PacemakerSourceTests : SimulatorFixture
             source.LeadAsync(new(0, null, new ElectionReports()), CancellationToken.None), "the term");
     }
 
-    private PacemakerSource CreateSource() => new(Name, OptionsAt(1), ConnectorAt(1), Time);
+    private PacemakerSource CreateSource(TimeProvider? bootClock = null) =>
+        new(Name, OptionsAt(1), ConnectorAt(1), Time, bootClock ?? Time);
 }

@@ -50,6 +50,19 @@ public sealed class ElectionFormatTests
     public void Key_of_Pacemaker_is_read_in_any_order(string text, bool waits) => Assert.That(
         LeaderKey.TryParse(text), Is.EqualTo(new LeaderKey(7, DateTimeOffset.FromUnixTimeSeconds(9), waits)));
 
+    [TestCase("token=7 uptime=500", 5.09, 7UL)]
+    [TestCase("token=7 uptime=500", 5.11, 8UL)]
+    [TestCase("token=7 uptime=500", 65.01, 607UL)]
+    [TestCase("token=7 uptime=500", 1, 7UL)]
+    [TestCase("token=7", 65, 7UL)]
+    [TestCase("token=7 uptime=x", 65, 7UL)]
+    [TestCase("token=7 uptime=9223372036854775807", 65, 7UL)]
+    [TestCase("token=9223372036854775807 uptime=500", 65, 9223372036854775807UL)]
+    public void Token_of_a_term_counts_the_tenths_of_a_second_since_the_start(string fields, double now, ulong token) =>
+        Assert.That(
+            LeaderKey.TryParse("version=1 since=9 " + fields)!.TokenAt(new Moment(TimeSpan.FromSeconds(now).Ticks)),
+            Is.EqualTo(token));
+
     [TestCase("")]
     [TestCase("token=7 since=9")]
     [TestCase("version=2 token=7 since=9")]
