@@ -66,7 +66,14 @@ internal sealed class AgentNode : IDisposable
             --update) echo "$2" >"cib/$option" ;;
             esac
             """);
-        Install("crm_resource", """cat "runs/$4" 2>/dev/null || : """);
+        Install(
+            "crm_resource",
+            """
+            case $* in
+            *"--get-parameter requires") cat requires 2>/dev/null || : ;;
+            *) cat "runs/$4" 2>/dev/null || : ;;
+            esac
+            """);
         // It knows the questions of the agent, by a word of each. 105: nothing was found, 108: it exists.
         Install(
             "cibadmin",
@@ -134,6 +141,9 @@ internal sealed class AgentNode : IDisposable
         Write("fencing", $"<cluster_options {attributes} symmetric-cluster=\"true\"/>\n");
         Install("crm_mon", "cat fencing");
     }
+
+    /// <summary>Somebody sets the resource's meta attribute "requires".</summary>
+    public void SetRequires(string value) => Write("requires", value + "\n");
 
     /// <summary>Sets the wall clock, in seconds since 1970. It stands still.</summary>
     public void SetClock(long seconds) => Write("clock", $"{seconds}\n");

@@ -43,6 +43,7 @@ public sealed class PacemakerAgentTests
     [TestCase("wrong", "name=two words", "", "the name 'two words'")]
     [TestCase("invoices.billing", "", "", "the name 'invoices.billing'")]
     [TestCase("wrong", "grace=10x", "is-managed=false", "")]
+    [TestCase("wrong", "", "requires=quorum", "with requires=quorum")]
     public async Task Resource_with_a_mistake_fences_nobody(string id, string parameters, string meta, string reason)
     {
         string leader = await LeaderAsync();
