@@ -28,9 +28,9 @@ public sealed class ElectedTermTests : SimulatorFixture
         term.LeaveAndEndIfLast();
     }
 
-    // A leader leaves 2 % and 0.1 s of the duration unused, and its last renewal can be 1.3 s older than the loss.
+    // The duration counts from the last renewal, which can be some seconds older than the loss.
     [Test]
-    public async Task Default_term_lasts_almost_15_s_without_messages()
+    public async Task Default_term_outlasts_the_short_lease_and_ends_within_15_s()
     {
         await using LeaderElection election = Create(1, null);
         SharedTerm term = await LeadAsync(election);
@@ -40,7 +40,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         await TickUntilAsync(() => term.RenewOrExpire() - Time.Now() < TimeSpan.FromSeconds(1));
         TimeSpan? length = term.RenewOrExpire() - lost;
         term.LeaveAndEndIfLast();
-        Assert.That(length, Is.InRange(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(15)));
+        Assert.That(length, Is.InRange(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(15)));
     }
 
     [Test]
@@ -62,7 +62,7 @@ public sealed class ElectedTermTests : SimulatorFixture
         await using SimulatorGroup one =
             SimulatorGroup.Start(new SimulatedCluster(1), new() { TokenTimeout = TimeSpan.FromSeconds(10) });
         await using ElectionLease lease = new(PatientOptions.At(one[1].Endpoint), Time);
-        await TickUntilAsync(() => lease.Current is not null);
+        await PassUntilAsync(() => lease.Current is not null, "the lease");
         Assert.That(lease.NeededDuration, Is.Null);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.Tests;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Testing.Tests;
