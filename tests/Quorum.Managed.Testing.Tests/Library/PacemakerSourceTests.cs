@@ -312,7 +312,8 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         await stop.CancelAsync();
         await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(leading));
 
-        static bool IsRefusal(Exception? error) => error?.Message.EndsWith("above=6008", StringComparison.Ordinal) == true;
+        static bool IsRefusal(Exception? error) =>
+            error?.Message.EndsWith("above=6008", StringComparison.Ordinal) == true;
     }
 
     // A store would keep the token of a wrong clock, and refuse all later leaders. The key's own token is announced,
@@ -327,7 +328,8 @@ public sealed class PacemakerSourceTests : SimulatorFixture
         ILeaderSource source =
             LeaderSources.Create(Name, OptionsAt(1) with { Source = LeaderSource.Pacemaker }, ConnectorAt(1), Time);
 
-        ILeaderTerm term = await PassUntilAsync(source.LeadAsync(new(0, null, new ElectionReports()), default), "a term");
+        ILeaderTerm term =
+            await PassUntilAsync(source.LeadAsync(new(0, null, new ElectionReports()), default), "the term");
         await term.EndAsync(staysCandidate: false);
         Assert.That(term.Token, Is.InRange(8, 8 + ((boot.Now() - start).TotalSeconds * 10)));
         Assert.That(term.NoticeToken, Is.EqualTo(7));
