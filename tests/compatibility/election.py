@@ -83,7 +83,8 @@ class Candidate:
              'sh', '-c', COMMAND, self.release, str(self.journal.path)], stdin=subprocess.DEVNULL)
 
     def ask_for_leader(self) -> int | None:
-        answer = subprocess.run([*self.quorum, 'leaders', ELECTION, '--json'], stdout=subprocess.PIPE, check=False)
+        answer = subprocess.run(
+            [*self.quorum, 'leaders', ELECTION, '--json', '--timeout', '1m'], stdout=subprocess.PIPE, check=False)
         return json.loads(answer.stdout or '{}').get('node')
 
 

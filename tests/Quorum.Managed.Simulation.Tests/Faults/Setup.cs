@@ -63,12 +63,7 @@ internal sealed class Setup
         HasSecondMonitors = !HasExec && Chance.OneIn(4);
         Habits = [Habit.HeedsToken, .. Enum.GetValues<Habit>().Where(static _ => Chance.OneIn(3))];
 
-        TimeSpan any = Chance.Seconds(1, 15);
-        Durations = !CanHaveLeader || PacemakerStart is not null ? [null]
-            : Brevity > 1 || Chance.OneIn(2) ? [Chance.Of<TimeSpan?>(null, NoDuration, NoDuration)]
-            : HasTwoElections || Chance.OneIn(2) ? [Chance.Of(LongEnough, LongEnough, LongEnough, any)]
-            : Chance.OneIn(3) ? [null, NoDuration]
-            : [LongEnough, LongEnough, Chance.Of<TimeSpan?>(null, NoDuration, any, LongEnough * 1.5)];
+        Durations = ChooseDurations();
         LongestDuration =
             CanHaveLeader && Sources is not [LeaderSource.Pacemaker] ? Durations.Max(EffectOf) : TimeSpan.Zero;
     }
@@ -206,6 +201,16 @@ internal sealed class Setup
         + $"monitors: {string.Join(' ', Assurances.Distinct())}; election: {HasElection}; "
         + $"lease durations: {string.Join(' ', Durations.Distinct().Select(static one => Story.Of(EffectOf(one))))}; "
         + $"hosts: {HasHosts}; exec: {HasExec}; work: {string.Join(' ', Habits.Distinct())}";
+
+    private TimeSpan?[] ChooseDurations()
+    {
+        TimeSpan any = Chance.Seconds(1, 15);
+        return !CanHaveLeader || PacemakerStart is not null ? [null]
+            : Brevity > 1 || Chance.OneIn(2) ? [Chance.Of<TimeSpan?>(null, NoDuration, NoDuration)]
+            : HasTwoElections || Chance.OneIn(2) ? [Chance.Of(LongEnough, LongEnough, LongEnough, any)]
+            : Chance.OneIn(3) ? [null, NoDuration]
+            : [LongEnough, LongEnough, Chance.Of<TimeSpan?>(null, NoDuration, any, LongEnough * 1.5)];
+    }
 
     private static VoteOption OptionFor(int nodes) =>
         Chance.OneIn(30) ? VoteOption.NoProvider
