@@ -13,8 +13,7 @@ namespace Quorum.Managed.AspNetCore;
 // Closes a hub's connections over long polling when quorum is lost. Such a connection outlives its requests, so its
 // method would keep running if only these were cancelled. SignalR has no call that closes it from outside, so this
 // class passes the hub the DELETE request with which SignalR's own clients do that. Thread-safe.
-internal sealed partial class LongPollingHub(
-    RequestDelegate hub, IServiceProvider services, Func<HttpContext, IQuorumMonitor> monitorOf)
+internal sealed partial class LongPollingHub(RequestDelegate hub, Func<HttpContext, IQuorumMonitor> monitorOf)
 {
     // SignalR drops a connection without a poll after its DisconnectTimeout. This covers that timeout's default of
     // 15 s, and a busy machine.
@@ -25,17 +24,17 @@ internal sealed partial class LongPollingHub(
     // By the connection's id. Completing an entry ends the watch that began after its poll.
     private readonly ConcurrentDictionary<string, TaskCompletionSource> _watches = new(StringComparer.Ordinal);
 
-    private readonly TimeSpan _watchTime = Margin
-        + (services.GetService<IOptions<ConnectionOptions>>()?.Value.DisconnectTimeout is { } timeout
-            ? TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, LongestTimeout.Ticks))
-            : TimeSpan.Zero);
-
     public static bool IsHub(EndpointBuilder endpoint) => endpoint.Metadata.OfType<HubMetadata>().Any();
 
     public Task ServeAsync(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method) && context.Request.Query["id"].ToString() is { Length: > 0 } id
             ? PollAsync(context, id)
             : hub(context);
+
+    private static TimeSpan WatchTimeOf(IServiceProvider services) => Margin
+        + (services.GetService<IOptions<ConnectionOptions>>()?.Value.DisconnectTimeout is { } timeout
+            ? TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, LongestTimeout.Ticks))
+            : TimeSpan.Zero);
 
     // It has the poll's user and headers, because an endpoint filter may check them.
     private static DefaultHttpContext CreateDelete(HttpContext poll)
@@ -82,31 +81,36 @@ internal sealed partial class LongPollingHub(
             if (context.Response.StatusCode is StatusCodes.Status200OK or StatusCodes.Status204NoContent
                 || lost.IsCancellationRequested)
             {
-                _ = WatchAsync(id, CreateDelete(context), lost);
+                _ = WatchAsync(id, context, lost);
             }
         }
     }
 
-    private async Task WatchAsync(string id, DefaultHttpContext delete, CancellationToken lost)
+    // The services come from the poll, because the builder of Blazor's endpoint has none. The poll is over at the first
+    // await.
+    private async Task WatchAsync(string id, HttpContext poll, CancellationToken lost)
     {
+        DefaultHttpContext delete = CreateDelete(poll);
+        TimeSpan watchTime = WatchTimeOf(poll.RequestServices);
+        IServiceScopeFactory scopes = poll.RequestServices.GetRequiredService<IServiceScopeFactory>();
         TaskCompletionSource replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _watches.TryGetValue(id, out TaskCompletionSource? earlier);
         _watches[id] = replaced;
         earlier?.TrySetResult();
-        await replaced.Task.WaitAsync(_watchTime, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await replaced.Task.WaitAsync(watchTime, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _watches.TryRemove(KeyValuePair.Create(id, replaced));
         if (lost.IsCancellationRequested)
         {
             // The thread of the loss still has to cancel the other requests.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            await CloseAsync(delete).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await CloseAsync(delete, scopes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     // Throws if the application was disposed, which has closed the connection too.
-    private async Task CloseAsync(DefaultHttpContext delete)
+    private async Task CloseAsync(DefaultHttpContext delete, IServiceScopeFactory scopes)
     {
-        AsyncServiceScope scope = services.CreateAsyncScope();
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
             try
@@ -116,8 +120,8 @@ internal sealed partial class LongPollingHub(
             }
             catch (Exception e)
             {
-                NotClosed(
-                    services.GetRequiredService<ILogger<LongPollingHub>>(), e, delete.GetEndpoint()?.DisplayName);
+                ILogger logger = scope.ServiceProvider.GetRequiredService<ILogger<LongPollingHub>>();
+                NotClosed(logger, e, delete.GetEndpoint()?.DisplayName);
             }
         }
     }

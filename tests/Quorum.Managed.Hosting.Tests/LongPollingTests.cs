@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
@@ -96,6 +97,30 @@ public sealed class LongPollingTests : IDisposable
         await ExpectAnswersAsync(client, connection);
     }
 
+    // A poll of a connection that is still open would not end.
+    [Test]
+    public async Task Connection_of_Blazor_is_closed_by_a_short_loss()
+    {
+        _monitor.SetQuorate();
+        await using WebApplication app = await WebServer.StartAsync(
+            _monitor,
+            static app => app.MapRazorComponents<Page>().AddInteractiveServerRenderMode().RequireQuorum(),
+            static services =>
+            {
+                services.AddRazorComponents().AddInteractiveServerComponents()
+                    .AddHubOptions(static hub => hub.HandshakeTimeout = Never);
+                services.Configure<ConnectionOptions>(static connections => connections.DisconnectTimeout = Never);
+            });
+        using HttpClient client = ClientOf(app);
+        Uri connection = await NegotiateAsync(client, "/_blazor");
+
+        _monitor.SetInquorate();
+        _monitor.SetQuorate();
+
+        using HttpResponseMessage poll = await client.GetAsync(connection);
+        Assert.That(poll.StatusCode, Is.AnyOf(HttpStatusCode.NoContent, HttpStatusCode.NotFound));
+    }
+
     private static HttpClient ClientOf(WebApplication app)
     {
         HttpClient client = WebServer.ClientOf(app);
@@ -104,14 +129,21 @@ public sealed class LongPollingTests : IDisposable
         return client;
     }
 
-    // The first poll returns at once, and the second one has the answer to the handshake.
-    private static async Task<Uri> ConnectAsync(HttpClient client)
+    // The first poll returns at once.
+    private static async Task<Uri> NegotiateAsync(HttpClient client, string hub)
     {
         using HttpResponseMessage offer =
-            await client.PostAsync(new Uri("/hub/negotiate?negotiateVersion=1", UriKind.Relative), null);
+            await client.PostAsync(new Uri($"{hub}/negotiate?negotiateVersion=1", UriKind.Relative), null);
         JsonElement id = JsonElement.Parse(await offer.Content.ReadAsStringAsync()).GetProperty("connectionToken");
-        Uri connection = new($"/hub?id={id}", UriKind.Relative);
+        Uri connection = new($"{hub}?id={id}", UriKind.Relative);
         await client.GetStringAsync(connection);
+        return connection;
+    }
+
+    // The second poll has the answer to the handshake.
+    private static async Task<Uri> ConnectAsync(HttpClient client)
+    {
+        Uri connection = await NegotiateAsync(client, "/hub");
         await SendAsync(client, connection, """{"protocol":"json","version":1}""");
         await client.GetStringAsync(connection);
         return connection;
@@ -176,6 +208,8 @@ public sealed class LongPollingTests : IDisposable
             });
         }
     }
+
+    private sealed class Page : ComponentBase;
 
     private sealed class WorkHub(TaskCompletionSource<CancellationToken> working) : Hub
     {
