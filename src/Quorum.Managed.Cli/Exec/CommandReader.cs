@@ -57,12 +57,22 @@ internal static class CommandReader
     public static bool IsShell(string program) =>
         ReferenceEquals(Wrappers.GetValueOrDefault(Path.GetFileName(program)), Shell);
 
+    // A line is also read without the quoted values of its assignments. Otherwise, in TAG="$1" docker run, the value
+    // would count as the program.
     private static IEnumerable<ProgramCall> CallsInScript(string script, int depth, string? outerLine = null) =>
         from line in script.Replace("\\\n", " ", StringComparison.Ordinal).Replace('\t', ' ').Split('\n')
-        from command in (" " + line).Split(" #")[0].Split([';', '&', '|', '(', ')', '`'])
+        from reading in new[] { line, WithoutValues(WithoutValues(line, '"'), '\'') }.Distinct(StringComparer.Ordinal)
+        from command in (" " + reading).Split(" #")[0].Split([';', '&', '|', '(', ')', '`'])
         let words = command.Split([' ', '"', '\''], StringSplitOptions.RemoveEmptyEntries)
         from call in CallsOf([.. words.SkipWhile(PrecedesCommand)], outerLine ?? line.Trim(), depth)
         select call;
+
+    // Every second part is quoted.
+    private static string WithoutValues(string line, char quote)
+    {
+        string[] parts = line.Split(quote);
+        return string.Join(quote, parts.Select((part, i) => i % 2 == 1 && parts[i - 1].EndsWith('=') ? "" : part));
+    }
 
     private static bool PrecedesCommand(string word) =>
         word is "if" or "then" or "elif" or "else" or "while" or "until" or "do" or "{" or "!";
