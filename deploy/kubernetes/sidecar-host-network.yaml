@@ -13,7 +13,7 @@ metadata:
 spec:
   nodeSelector: {corosync: "true"}
   # Longer than the application's time to stop. By default, Kubernetes kills it after 30 s, even in a drain.
-  terminationGracePeriodSeconds: 85
+  terminationGracePeriodSeconds: 90
   hostNetwork: true
   dnsPolicy: ClusterFirstWithHostNet
   containers:

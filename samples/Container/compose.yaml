@@ -11,9 +11,9 @@ services:
       # How long a .NET host waits for its work in a planned stop. quorum exec has --stop-grace for that.
       # A host without .NET's defaults, such as new HostBuilder(), ignores this variable: set its ShutdownTimeout.
       DOTNET_SHUTDOWNTIMEOUTSECONDS: 80
-    # How long Docker waits in a planned stop before it kills the container. It must be longer than the time above and
-    # than --stop-grace. The default is 10 s.
-    stop_grace_period: 85s
+    # How long Docker waits in a planned stop before it kills the container. It must be longer than --stop-grace, and
+    # than the time above plus 5 s for each background service. The default is 10 s.
+    stop_grace_period: 90s
     # Without KILL, quorum exec cannot stop a program that has changed its user. Keep it even with "cap_drop: [ALL]",
     # and add your own capabilities to this list.
     cap_add: [KILL]

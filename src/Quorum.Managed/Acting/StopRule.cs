@@ -15,7 +15,7 @@ internal sealed class StopRule(Moment toldAt, TimeSpan grace, bool hasDefaultGra
     // What work with a default grace gets while nobody else may act. It is a .NET host's default ShutdownTimeout.
     private static readonly TimeSpan PlannedGrace = TimeSpan.FromSeconds(30);
 
-    // Enough for a last write, and half of what the sample units leave between ShutdownTimeout and SIGKILL.
+    // Enough for a last write, and less than the sample units leave between ShutdownTimeout and SIGKILL.
     private static readonly TimeSpan LeastShutdownWait = TimeSpan.FromSeconds(5);
 
     private Moment? _overdueSince;
