@@ -94,6 +94,16 @@ public sealed class GroupLimitTests : SimulatorFixture
         await Wait.ForAsync(joins);
     }
 
+    // The awaited join may be waiting for a thread of the pool.
+    [Test]
+    public async Task Blocking_join_does_not_wait_for_an_awaited_join()
+    {
+        CpgConnection[] connections = await ConnectAsync(2, At(1));
+        using JoinTurn awaited = new(connections[0], Name, CallMode.Awaiting(CancellationToken.None));
+        connections[1].Join(Name);
+        Assert.That(connections[1].GetMembers(Name), Has.Count.EqualTo(1));
+    }
+
     // The request for all members at once would overrun a buffer of corosync.
     [Test]
     public async Task Group_that_others_have_made_too_large_is_read_member_by_member([Values] bool duringJoin)

@@ -4,22 +4,24 @@ namespace Quorum.Managed;
 
 // A place in the queue of this process's joins to one group of one daemon. The daemon lists a member only when the ring
 // has delivered its join, which takes seconds after a node has failed. Joins that waited together would all find room
-// in the group, so only one is under way at a time.
+// in the group, so only one is under way at a time. Blocking joins have a queue of their own, because they must not
+// depend on an awaited join, which needs the thread pool. So a second join can be under way, which the check after each
+// join allows for.
 //
-// A SemaphoreSlim would not do: it serves blocking callers first, and its timeout needs a real timer. Thread-safe.
+// A SemaphoreSlim would not do, because its timeout needs a real timer. Thread-safe.
 internal sealed class JoinTurn : IDisposable
 {
     private static readonly Lock QueuesLock = new();
-    private static readonly Dictionary<(IpcAddress, PeerCredentials, string), JoinQueue> Queues = [];
+    private static readonly Dictionary<(IpcAddress, PeerCredentials, string, bool), JoinQueue> Queues = [];
 
     private readonly TaskCompletionSource _come = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly (IpcAddress, PeerCredentials, string) _key;
+    private readonly (IpcAddress, PeerCredentials, string, bool) _key;
     private readonly JoinQueue _queue;
     private readonly LinkedListNode<JoinTurn> _place;
 
-    public JoinTurn(CpgConnection connection, string group)
+    public JoinTurn(CpgConnection connection, string group, CallMode mode)
     {
-        _key = (connection.Address, connection.Daemon, group);
+        _key = (connection.Address, connection.Daemon, group, mode.IsBlocking);
         lock (QueuesLock)
         {
             _queue = Queues[_key] = Queues.GetValueOrDefault(_key) ?? new JoinQueue();
