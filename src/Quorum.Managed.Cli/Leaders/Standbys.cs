@@ -12,9 +12,11 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
         : Processes.Any(MayBeStandby) ? null
         : 0;
 
-    // Whether the work continues if the leader's node is taken down.
+    // Whether a standby on another node is ready. If no program leads on Pacemaker's node, each standby gives that as
+    // its reason to wait, but would lead as soon as the resource moved.
     public bool HasSuccessor => Processes.Any(one =>
-        IsStandby(one) && one.Process.Answer is { Reason: null } && one.Member.NodeId != Leader.NodeId);
+        IsStandby(one) && one.Member.NodeId != Leader.NodeId
+        && one.Process.Answer is { } answer && (answer.Reason is null || !ProgramLeads));
 
     // A summary, and then a line for the leader and for each process that wants to lead, or may want to.
     public IEnumerable<string> Lines => Processes

@@ -32,6 +32,7 @@ public sealed class StandbysTests
     [TestCase("1 notice chosen, 2 silent", null, false, "No standby is known")]
     [TestCase("1 notice chosen, 2 Candidate elects", 0, false, "No standby on another node.")]
     [TestCase("1 notice, 2 Candidate", 1, true, "Pacemaker has chosen node 1, but no program leads there.")]
+    [TestCase("1 notice, 2 waits", 1, true, "Pacemaker has chosen node 1, but no program leads there.")]
     [TestCase("1 notice, 2 Stopping chosen", 0, false, "Pacemaker has chosen node 1, but no program leads there.")]
     public void Standbys_of_a_chosen_leader_are_the_candidates_that_answer(
         string processes, int? count, bool hasSuccessor, string words)
