@@ -135,6 +135,7 @@ internal sealed partial class Checker
             || snapshot is { IsQuorate: true, IsChanging: false }
             || client.Process.Node.Daemon is not { HasSettled: true } daemon || TrueState(daemon) != QuorumState.Quorate
             || !daemon.Node.Configuration.IsExclusive(daemon.Totem.Ring.Members)
+            || (snapshot.UnknownReason == QuorumUnknownReason.NotExclusive && KeepsOlderList(client))
             || (options.Assurance == QuorumAssurance.Leased && !Cluster.Configuration.AllowsLeases))
         {
             return;
