@@ -18,9 +18,10 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
         IsStandby(one) && one.Member.NodeId != Leader.NodeId
         && one.Process.Answer is { } answer && (answer.Reason is null || !ProgramLeads));
 
-    // A summary, and then a line for the leader and for each process that wants to lead, or may want to.
+    // A summary, and then a line for each other process that wants to lead, or may want to.
     public IEnumerable<string> Lines => Processes
-        .Where(one => one.Process.Role is not (null or ElectionRole.Observer) || MayBeStandby(one))
+        .Where(one => !one.Process.Leads
+            && (one.Process.Role is not (null or ElectionRole.Observer) || MayBeStandby(one)))
         .Select(static one => $"  {one}: {one.State}")
         .Prepend(Summary)
         .Prepend(ProgramLeads

@@ -43,6 +43,11 @@ public sealed class StandbysTests
         Assert.That(standbys.Lines.First(), Does.StartWith(words));
     }
 
+    [Test]
+    public void List_has_the_standbys_and_not_the_leader() => Assert.That(
+        Of(LeaderSource.Election, "1 notice elects, 2 Candidate elects").Lines.Skip(1).Single(),
+        Does.EndWith("candidate"));
+
     // A process in a container has another random number in each group.
     [Test]
     public void Leader_in_a_container_is_not_its_own_standby()

@@ -117,7 +117,7 @@ public sealed class StandbyTests : CorosyncFixture
         await _cluster.WaitMembersAsync([1], quorate: false);
         await _cluster.Node(1).SucceedAsync("corosync-quorumtool", "-e", "1");
         await _cluster.WaitMembersAsync([1], quorate: true);
-        await UntilLeadersAsync(3, "on node2: leader");
+        await UntilLeadersAsync(3, "No standby.");
         await gateway.UntilAsync("quorate");
 
         // The command takes longer than the second for which the gateway waits for a leader.
