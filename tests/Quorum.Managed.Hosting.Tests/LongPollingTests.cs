@@ -82,7 +82,9 @@ public sealed class LongPollingTests : IDisposable
         _monitor.SetInquorate();
         _monitor.SetQuorate();
 
-        await ExpectAnswersAsync(client, await ConnectAsync(client));
+        // The loss may abort the socket of the last poll.
+        using HttpClient later = ClientOf(app);
+        await ExpectAnswersAsync(later, await ConnectAsync(later));
     }
 
     [Test]
@@ -117,7 +119,9 @@ public sealed class LongPollingTests : IDisposable
         _monitor.SetInquorate();
         _monitor.SetQuorate();
 
-        using HttpResponseMessage poll = await client.GetAsync(connection);
+        // The loss may abort the socket of the last poll.
+        using HttpClient later = ClientOf(app);
+        using HttpResponseMessage poll = await later.GetAsync(connection);
         Assert.That(poll.StatusCode, Is.AnyOf(HttpStatusCode.NoContent, HttpStatusCode.NotFound));
     }
 
