@@ -4,15 +4,15 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// The C# that the manual of 0.9.9 shows compiles with the packages of this build. It comes from the git history, so no
-/// later change can adapt it. See tests/compatibility/README.md.
+/// The C# that the manual of 0.10.0 shows compiles with the packages of this build. It comes from the git history, so
+/// no later change can adapt it. See tests/compatibility/README.md.
 /// </summary>
 [Category(Lane.Rare)]
 [Category(Lane.Former)]
 public sealed partial class PromisedProgramTests
 {
-    // The commit of 0.9.9. It does not move with later releases.
-    private const string Promised = "ad276911";
+    // The commit of 0.10.0. It does not move with later releases.
+    private const string Promised = "7d6d0ece";
 
     private const string Pages = "tests/Quorum.Managed.Hosting.Tests/Pages";
 
@@ -20,10 +20,10 @@ public sealed partial class PromisedProgramTests
     private static readonly string Checkout = Path.Combine(Folder, "checkout");
 
     // What "dotnet new worker" names, and the package that the pages add to it.
-    private static readonly string WorkerPackages = PackageFeed.Reference("Microsoft.Extensions.Hosting", "10.0.15")
+    private static readonly string WorkerPackages = PackageFeed.Reference("Microsoft.Extensions.Hosting", "11.0.0")
         + PackageFeed.Reference("Quorum.Managed.Hosting");
 
-    // Without the repository's own build files, which would replace the packages with the sources of 0.9.9.
+    // Without the repository's own build files, which would replace the packages with the sources of 0.10.0.
     [OneTimeSetUp]
     public async Task CheckOutAndPack()
     {
@@ -36,7 +36,7 @@ public sealed partial class PromisedProgramTests
             Repository.Root, Promised, Checkout);
     }
 
-    // Users upgrade a copied sample by changing the version and the framework in its project file.
+    // Users upgrade a copied sample by changing the version in its project file.
     [Test]
     public async Task Samples_compile()
     {
@@ -45,7 +45,6 @@ public sealed partial class PromisedProgramTests
         {
             string text = await File.ReadAllTextAsync(project);
             Assert.That(text, Does.Match(OurVersion()), $"the version of our packages in {project}");
-            text = text.Replace(">net10.0<", ">net11.0<", StringComparison.Ordinal);
             await File.WriteAllTextAsync(project, OurVersion().Replace(text, Build.Version));
         }
 
@@ -69,12 +68,12 @@ public sealed partial class PromisedProgramTests
             + PackageFeed.Reference("Quorum.Managed.AspNetCore")
             + PackageFeed.Reference("Quorum.Managed.OpenTelemetry")
             + PackageFeed.Reference("Quorum.Managed.Testing")
-            + PackageFeed.Reference("OpenTelemetry.Extensions.Hosting", "1.21.0")
-            + PackageFeed.Reference("NUnit", "4.6.1")
+            + PackageFeed.Reference("OpenTelemetry.Extensions.Hosting", "1.22.0")
+            + PackageFeed.Reference("NUnit", "5.1.0")
             + """<Using Include="NUnit.Framework" />""";
         string[] projects =
         [
-            WriteProject("Pages", "Microsoft.NET.Sdk.Web", "Library", items, [.. shown, "tests/Lane.cs"]),
+            WriteProject("Pages", "Microsoft.NET.Sdk.Web", "Library", items, [.. shown, "tests/shared/Lane.cs"]),
             // Its class takes the place of another one.
             WriteProject("Strict", "Microsoft.NET.Sdk.Worker", "Library", WorkerPackages, Strict),
         ];

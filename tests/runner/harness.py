@@ -1,4 +1,4 @@
-"""What the scripts that compare releases or play faults share: a private cluster, and the builds of a release."""
+"""What the scripts that compare releases share: a private cluster, and the builds of a release."""
 import contextlib
 import os
 import pathlib

@@ -10,7 +10,7 @@ internal sealed record NoLeader(string Cause, string Explanation, IReadOnlyList<
         "A program becomes one with RunWhileLeaderAsync, a LeaderBackgroundService or 'quorum exec --leader', and is "
         + "none any more after its work has returned or thrown.";
 
-    private const string WhySilent = "A process does not answer if it is suspended, hangs, or has version 0.9.9.";
+    private const string WhySilent = "A process does not answer if it is suspended or hangs.";
 
     // processes: only those on members, because a group can keep processes of a node that has long gone.
     // hasResource: whether Pacemaker has a leader resource for this election; null if Pacemaker does not run.
