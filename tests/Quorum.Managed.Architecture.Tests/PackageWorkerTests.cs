@@ -3,7 +3,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Architecture.Tests;
 
-/// <summary>A worker behaves the same with each version of the .NET host, and in each way to publish it.</summary>
+/// <summary>A worker needs version 11 of the .NET host, and behaves the same in each way to publish it.</summary>
 [Parallelizable]
 [Category(Lane.Slow)]
 public sealed class PackageWorkerTests
@@ -73,10 +73,26 @@ public sealed class PackageWorkerTests
 
     private static readonly string Ours = PackageFeed.Reference("Quorum.Managed.Hosting");
 
-    [TestCase("8.0.0")]
-    [TestCase("9.0.9", Category = Lane.Rare)]
-    [TestCase("10.0.0", Category = Lane.Rare)]
+    [Test]
+    public async Task Older_host_fails_the_restore_with_its_name([Values] bool isThroughLibrary)
+    {
+        string name = $"OlderHost{isThroughLibrary}";
+        string ours = Ours;
+        if (isThroughLibrary)
+        {
+            string library = await PackageFeed.WriteProjectAsync("OlderHostLibrary", program: null, Ours);
+            ours = $"""<ProjectReference Include="{library}/OlderHostLibrary.csproj" />""";
+        }
+
+        string project = await PackageFeed.WriteProjectAsync(name, Program, ours + Host("10.0.0"));
+        CommandResult restore = await PackageFeed.EndAsync("dotnet", "restore", project);
+        Assert.That(restore.ExitCode, Is.Not.Zero, restore.Output);
+        Assert.That(restore.Output, Does.Match(@"error NU1605: .*Microsoft\.Extensions\.Hosting from 11\."));
+    }
+
+    // "dotnet new worker" names the first version.
     [TestCase("11.0.0")]
+    [TestCase("11.0.1", Category = Lane.Rare)]
     public async Task Worker_builds_without_a_warning_and_follows_the_options_of_its_host(string version)
     {
         string name = "Host" + version;
@@ -85,9 +101,7 @@ public sealed class PackageWorkerTests
         Assert.That(
             await File.ReadAllTextAsync($"{project}/out/{name}.deps.json"),
             Does.Contain($"\"Microsoft.Extensions.Hosting/{version}\""));
-
-        // From version 11 on, the host throws the service's exception, and this Main does not catch it.
-        await AssertEndsAsync(Version.Parse(version).Major < 11 ? 1 : Aborted, "dotnet", $"{project}/out/{name}.dll");
+        await AssertEndsAsync("dotnet", $"{project}/out/{name}.dll");
     }
 
     [TestCase("PublishTrimmed")]
@@ -96,11 +110,11 @@ public sealed class PackageWorkerTests
     public async Task Published_worker_follows_the_options_of_its_host(string property)
     {
         Require("clang");
-        string project = await PackageFeed.WriteProjectAsync(property, Program, Ours + Host("9.0.9"));
+        string project = await PackageFeed.WriteProjectAsync(property, Program, Ours + Host("11.0.0"));
         await PackageFeed.RunAsync(
             "dotnet", "publish", project, $"-p:{property}=true", "-p:TreatWarningsAsErrors=true",
             "-o", $"{project}/out");
-        await AssertEndsAsync(1, $"{project}/out/{property}");
+        await AssertEndsAsync($"{project}/out/{property}");
     }
 
     // Only a library of the program names our package.
@@ -161,7 +175,7 @@ public sealed class PackageWorkerTests
     private static Task<string> ReadAsync(NodeProcess worker, string text) =>
         worker.ReadUntilAsync(line => line.Contains(text, StringComparison.Ordinal), Wait.Bound);
 
-    private static async Task AssertEndsAsync(int exitCodeOfFailure, params string[] program)
+    private static async Task AssertEndsAsync(params string[] program)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess slow = await StartAsync("StopHost");
@@ -170,9 +184,10 @@ public sealed class PackageWorkerTests
         await slow.WriteLineAsync("end");
         Assert.That((await slow.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, "a stop within ShutdownTimeout");
 
+        // The host throws the service's exception, and this Main does not catch it.
         await using NodeProcess failed = await StartAsync("StopHost");
         await failed.WriteLineAsync("fail");
-        Assert.That((await failed.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(exitCodeOfFailure), "a failure");
+        Assert.That((await failed.WaitAsync(Wait.Bound)).ExitCode, Is.EqualTo(Aborted), "a failure");
 
         await using NodeProcess ignored = await StartAsync("Ignore");
         await ignored.WriteLineAsync("fail");
