@@ -2,12 +2,9 @@ using System.Text;
 
 namespace Quorum.Managed.Programs;
 
-// Names and words that others have chosen, made safe for a terminal, a log or a shell.
+// Names that others have chosen, made safe for a shell.
 internal static class PlainText
 {
-    // Nothing in the result ends a line, moves the cursor or reverses the text around it.
-    public static string Printable(string text) => PrintableText.Of(text);
-
     // An option with a name as its value, for a command that people copy into a shell. It is escaped with backslashes,
     // because our sentences put the whole command between single quotes, and a second pair would undo the first.
     public static string ShellOption(string option, string name) =>

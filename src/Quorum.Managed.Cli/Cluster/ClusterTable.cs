@@ -50,7 +50,7 @@ internal sealed record ClusterTable(
         Table drawn = new() { Border = TableBorder.Rounded };
         foreach ((string name, int columnWidth) in Header.Zip(widths))
         {
-            Text title = new(FittedText.Truncate(PlainText.Printable(name), columnWidth), TerminalStyles.Dim);
+            Text title = new(FittedText.Truncate(PrintableText.Of(name), columnWidth), TerminalStyles.Dim);
             drawn.AddColumn(new TableColumn(title) { Width = columnWidth });
         }
 
@@ -58,7 +58,7 @@ internal sealed record ClusterTable(
         {
             Style style = row.IsBad ? TerminalStyles.NotQuorate : Style.Plain;
             drawn.AddRow(row.Cells.Zip(widths, (cell, columnWidth) =>
-                new Text(FittedText.Truncate(PlainText.Printable(cell), columnWidth), style)));
+                new Text(FittedText.Truncate(PrintableText.Of(cell), columnWidth), style)));
         }
 
         string clock = _read.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
@@ -294,5 +294,5 @@ internal sealed class FollowedLines(CommandHost host, bool json)
 
     private void WriteChange(ClusterRow row, (string Verb, string Name) change) => host.Out.WriteLine(json
         ? $"{row.Json![..^1]},\"change\":\"{change.Name}\"}}"
-        : PlainText.Printable($"{change.Verb}> {string.Join("  ", row.Cells)}"));
+        : PrintableText.Of($"{change.Verb}> {string.Join("  ", row.Cells)}"));
 }

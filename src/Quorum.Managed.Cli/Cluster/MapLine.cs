@@ -64,7 +64,7 @@ internal static class MapLine
         string text = value.Type is CmapValueType.F32 or CmapValueType.F64 && value.TryGetDouble(out double number)
             ? number.ToString("F6", CultureInfo.InvariantCulture)
             : value.ToString();
-        return PlainText.Printable($"{key} ({TypeName(value.Type)}) = {text}");
+        return PrintableText.Of($"{key} ({TypeName(value.Type)}) = {text}");
     }
 
     private static string TypeName(CmapValueType type) => type switch

@@ -101,7 +101,7 @@ internal sealed record CommandHost(TextWriter Out, TextWriter Error)
 
     // An error is one line, so that logs and scripts can handle it as one record.
     public static string OneLine(string text) =>
-        FittedText.Truncate(PlainText.Printable(text.ReplaceLineEndings(" ")).Trim(), LongestLine);
+        FittedText.Truncate(PrintableText.Of(text.ReplaceLineEndings(" ")).Trim(), LongestLine);
 
     private int ReportLostOutput(IOException? lost, int exitCode, bool isAnswer)
     {

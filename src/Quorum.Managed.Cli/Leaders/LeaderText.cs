@@ -11,19 +11,19 @@ internal static class LeaderText
     {
         if (leader is null)
         {
-            return $"{PlainText.Printable(election)}: nobody leads";
+            return $"{PrintableText.Of(election)}: nobody leads";
         }
 
         DateTimeOffset since = leader.Since.ToLocalTime();
         string time = since.ToString(
             since.Date == DateTimeOffset.Now.Date ? "HH:mm" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
         string source = leader.Source == LeaderSource.Pacemaker ? "chosen by Pacemaker" : "elected";
-        string value = leader.Value is { } published ? ", " + PlainText.Printable(published) : "";
+        string value = leader.Value is { } published ? ", " + PrintableText.Of(published) : "";
         return $"{election}: {NameOf(leader)}, {(leader.Since == default ? "" : $"since {time}, ")}{source}{value}";
     }
 
     public static string NameOf(LeaderInfo leader) =>
-        PlainText.Printable(leader.NodeName ?? $"node {leader.NodeId}");
+        PrintableText.Of(leader.NodeName ?? $"node {leader.NodeId}");
 
     // why: null if somebody leads. standbys: null if nobody does. Both are null if the processes are not known.
     public static string JsonOf(string election, LeaderInfo? leader, NoLeader? why = null, Standbys? standbys = null) =>

@@ -79,7 +79,7 @@ internal static class LeadersCommand
                 ?? answer.Led.GetValueOrDefault(election)?.Lines
                 ?? ["The standbys are not known, because corosync did not answer in time."])
             {
-                host.WriteError($"{PlainText.Printable(election)}: {line}");
+                host.WriteError($"{PrintableText.Of(election)}: {line}");
             }
         }
 
@@ -181,7 +181,7 @@ internal static class LeadersCommand
 
         string absent = string.Join(", ", configuration.Nodes
             .Where(node => !quorum.Members.Contains(node.Key))
-            .Select(static node => PlainText.Printable(node.Value.Name ?? $"node {node.Key}")));
+            .Select(static node => PrintableText.Of(node.Value.Name ?? $"node {node.Key}")));
         return "this node is not quorate. Ask on a node that is. If there is none, nobody can lead until quorum is "
             + $"back.{(absent.Length == 0 ? "" : $" Absent: {absent}.")} 'quorum status' says what brings quorum back.";
     }

@@ -94,12 +94,12 @@ internal sealed record NamedProcess(ElectionProcess Process, string? NodeName)
     {
         null when Process.NamesLeader => Role ?? "does not give its role",
         null => Role is null ? "does not answer" : $"{Role}, does not answer",
-        { Reason: { } reason } => $"{Role}, says: {PlainText.Printable(reason)}",
+        { Reason: { } reason } => $"{Role}, says: {PrintableText.Of(reason)}",
         _ => $"{Role}",
     };
 
     public override string ToString() =>
         (Process.ProcessId is { } id ? $"process {id}" : "a process with an unknown id")
         + (Process.Answer is { IsInContainer: true } ? " of a container" : "")
-        + $" on {PlainText.Printable(NodeName ?? $"node {Member.NodeId}")}";
+        + $" on {PrintableText.Of(NodeName ?? $"node {Member.NodeId}")}";
 }

@@ -33,7 +33,7 @@ internal static class NoProcess
                 await map.ListKeysAsync(AllowedPrefix, cancellationToken).ToListAsync(cancellationToken);
             return
             [
-                .. keys.Select(static key => PlainText.Printable(string.Join(' ', key.Name.Split('.')[^2..])))
+                .. keys.Select(static key => PrintableText.Of(string.Join(' ', key.Name.Split('.')[^2..])))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ];
         }

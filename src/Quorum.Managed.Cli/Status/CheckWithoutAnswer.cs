@@ -41,15 +41,15 @@ internal sealed record CheckWithoutAnswer(
 
     public void Write(TextWriter writer)
     {
-        writer.WriteLine(PlainText.Printable(Text));
+        writer.WriteLine(PrintableText.Of(Text));
         foreach (UncertainService service in Uncertain)
         {
-            writer.WriteLine(PlainText.Printable($"  {service.Service} {service.Text}"));
+            writer.WriteLine(PrintableText.Of($"  {service.Service} {service.Text}"));
         }
 
         foreach (ServiceMove move in Moves)
         {
-            writer.WriteLine(PlainText.Printable($"  {move.Service} {move.Text}"));
+            writer.WriteLine(PrintableText.Of($"  {move.Service} {move.Text}"));
         }
     }
 

@@ -59,7 +59,7 @@ internal static class StatusText
         ClusterView view = report.Details.View;
         if (view.ClusterName is { } name)
         {
-            Line(writer, "cluster", PlainText.Printable(name));
+            Line(writer, "cluster", PrintableText.Of(name));
         }
 
         if (view.Votes is { } votes)
@@ -70,7 +70,7 @@ internal static class StatusText
 
         foreach (ClusterNode node in view.Nodes)
         {
-            string nodeName = node.Name is { } known ? PlainText.Printable(known) + ", " : "";
+            string nodeName = node.Name is { } known ? PrintableText.Of(known) + ", " : "";
             string nodeVotes = node.Votes is { } count ? $", {count} {(count == 1 ? "vote" : "votes")}" : "";
             Line(writer, $"node {node.Id}", nodeName + Names.Of(node.State) + nodeVotes);
         }
@@ -82,7 +82,7 @@ internal static class StatusText
 
         foreach (string sentence in Sentences(report))
         {
-            writer.WriteLine(PlainText.Printable(sentence));
+            writer.WriteLine(PrintableText.Of(sentence));
         }
 
         if (report is { State: QuorumState.Quorate, Members: { } members }

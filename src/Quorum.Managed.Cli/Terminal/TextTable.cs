@@ -13,7 +13,7 @@ internal static class TextTable
         int[] widths = [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Max(row => row[column].Length))];
         foreach (string[] row in rows)
         {
-            IEnumerable<string> cells = row.Select((cell, i) => PlainText.Printable(cell).PadRight(widths[i]));
+            IEnumerable<string> cells = row.Select((cell, i) => PrintableText.Of(cell).PadRight(widths[i]));
             writer.WriteLine(string.Join(Gap, cells).TrimEnd());
         }
     }

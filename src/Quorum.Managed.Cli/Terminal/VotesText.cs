@@ -13,7 +13,7 @@ internal static class VotesText
             CultureInfo.InvariantCulture, $"{votes.Total} of {votes.Expected}, quorum {votes.Quorum}");
         string device = votes.DeviceName.Length == 0 ? "" : $", device {votes.DeviceName}";
         string flags = string.Join(' ', Names.Of(votes.Flags));
-        return PlainText.Printable(text + device + (flags.Length == 0 ? "" : ", flags " + flags));
+        return PrintableText.Of(text + device + (flags.Length == 0 ? "" : ", flags " + flags));
     }
 }
 

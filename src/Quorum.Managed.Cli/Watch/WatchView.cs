@@ -78,7 +78,7 @@ internal static class WatchView
                 node => names.TryGetValue(node, out string? name) ? $"{node} {name}" : node.ToString()));
             if (named.Length <= width)
             {
-                return PlainText.Printable(named);
+                return PrintableText.Of(named);
             }
         }
 

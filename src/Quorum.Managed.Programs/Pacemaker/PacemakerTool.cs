@@ -88,7 +88,7 @@ internal static class PacemakerTool
 
         ToolResult<T> CannotStart(string why) => new(null, new(
             ToolFailureKind.NotStarted,
-            $"the program {program} cannot be started ({PlainText.Printable(why.TrimEnd('.'))}). Check its "
+            $"the program {program} cannot be started ({PrintableText.Of(why.TrimEnd('.'))}). Check its "
                 + "permissions, its package, and this process's limits"));
     }
 

@@ -27,7 +27,7 @@ internal sealed record ToolFailure(ToolFailureKind Kind, string Text)
     public static ToolFailure Failed(string tool, string words)
     {
         string line = string.Join(' ', words.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).TrimEnd('.');
-        line = PlainText.Printable(line.Length > LongestWords ? line[..LongestWords] + "..." : line);
+        line = PrintableText.Of(line.Length > LongestWords ? line[..LongestWords] + "..." : line);
         string what = line.Length == 0 ? "ended without an answer" : $"failed ({line})";
         return new(ToolFailureKind.Failed, $"the program {tool} {what}");
     }

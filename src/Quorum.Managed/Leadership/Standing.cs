@@ -31,10 +31,6 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
     // The answer must fit into the smallest ring buffer.
     private const int LongestReason = 1000;
 
-    private const string RoleField = "role=";
-    private const string ProcessField = "pid=";
-    private const string ContainerLine = "container=yes";
-
     public static ReadOnlySpan<byte> Question => "ask=role\n\n"u8;
 
     // The operating system's id, because the sender's number in the group can be random.
@@ -53,23 +49,18 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
     // Null for any other message, and for a role that only a later version knows.
     public static Standing? TryRead(ReadOnlySpan<byte> message)
     {
-        if (Encoding.UTF8.GetString(message).Split("\n\n", 2) is not [var fields, var reason])
-        {
-            return null;
-        }
+        Dictionary<string, string> fields = Notice.FieldsOf(message, out string? reason);
 
-        string[] lines = fields.Split('\n');
-        string? process = Array.Find(lines, static line => line.StartsWith(ProcessField, StringComparison.Ordinal));
-        return Enum.GetValues<ElectionRole>()
-            .Where(role => lines.Contains(RoleField + role, StringComparer.Ordinal))
-            .Select(role => new Standing(role, reason.Length == 0 ? null : Shortened(reason))
+        // Enum.TryParse would also take a number.
+        return reason is not null
+            && fields.GetValueOrDefault("role") is { } role
+            && Enum.GetNames<ElectionRole>().Contains(role, StringComparer.Ordinal)
+            ? new Standing(Enum.Parse<ElectionRole>(role), reason.Length == 0 ? null : Shortened(reason))
             {
-                ProcessId = uint.TryParse(process?[ProcessField.Length..], Invariant.Numbers, out uint id)
-                    ? id
-                    : null,
-                IsInContainer = lines.Contains(ContainerLine, StringComparer.Ordinal),
-            })
-            .FirstOrDefault();
+                ProcessId = uint.TryParse(fields.GetValueOrDefault("pid"), Invariant.Numbers, out uint id) ? id : null,
+                IsInContainer = fields.GetValueOrDefault("container") is "yes",
+            }
+            : null;
     }
 
     // Adds who this process is. board: its connection.
@@ -77,9 +68,9 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
         this with { ProcessId = (uint)Environment.ProcessId, IsInContainer = board.Ipc.Peer.ProcessId == 0 };
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(
-        $"{RoleField}{Role}\n"
-        + (ProcessId is { } id ? string.Create(Invariant.Numbers, $"{ProcessField}{id}\n") : "")
-        + (IsInContainer ? ContainerLine + "\n" : "")
+        Notice.Line("role", Role)
+        + Notice.Line("pid", ProcessId)
+        + Notice.Line("container", IsInContainer ? "yes" : null)
         + "\n" + Shortened(Reason ?? ""));
 
     private static string Shortened(string reason) =>

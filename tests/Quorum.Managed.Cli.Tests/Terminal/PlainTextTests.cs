@@ -10,17 +10,12 @@ public sealed class PlainTextTests
         "\u001b]0;x\u00071", "a\u202eb", "узел\U0001F600", "a\nb",
     ];
 
-    [TestCase("a\u001b[2J\r\n\u009b", "a?[2J???", TestName = "Control_characters_are_replaced")]
-    [TestCase("a\u202eb\u2066c\u2028", "a?b?c?", TestName = "Marks_that_turn_or_break_a_line_are_replaced")]
-    [TestCase("узел \U0001F469\u200d\U0001F4BB", "узел \U0001F469\u200d\U0001F4BB", TestName = "Letters_stay")]
-    public void Printable(string name, string expected) => Assert.That(PlainText.Printable(name), Is.EqualTo(expected));
-
     [Test]
     public async Task Shell_passes_an_advised_name_on_as_one_unchanged_word()
     {
         string words = string.Join(' ', Names.Select(static name => PlainText.ShellOption("--node", name)));
         CommandResult result = await CommandProcess.EndAsync(NodeProcess.Start(
-            ["bash", "-c", $"printf '%s<%s>' {PlainText.Printable(words)}"], [], keepOutput: true));
+            ["bash", "-c", $"printf '%s<%s>' {PrintableText.Of(words)}"], [], keepOutput: true));
         Assert.That(result.Output.TrimEnd(), Is.EqualTo(string.Concat(Names.Select(static name => $"--node<{name}>"))));
     }
 

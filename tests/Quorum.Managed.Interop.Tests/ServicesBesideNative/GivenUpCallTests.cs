@@ -66,7 +66,7 @@ public sealed class GivenUpCallTests(ClusterIpc ipc) : CorosyncFixture
         using CmapConnection keys = ConnectKeys();
         using CancellationTokenSource stop = new();
         await Assert.CatchAsync<OperationCanceledException>(
-            async () => await keys.ListOnlyAsync("test.", PauseAndCancel, stop.Token).ToListAsync());
+            async () => await keys.ListOnlyKeysAsync("test.", PauseAndCancel, stop.Token).ToListAsync());
         await _cluster.ContinueAsync(1);
 
         await Node.RunAsync("corosync-cmapctl", "-d", "test.key");
