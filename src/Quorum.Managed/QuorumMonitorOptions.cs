@@ -234,8 +234,9 @@ public sealed partial record QuorumMonitorOptions
     // each such program would have to wait for the daemon's timeouts.
     internal bool AsksOnce { get; init; }
 
-    // For an election, whose lease and wait do not depend on equal timeouts on all nodes: LeaseTiming.Bound.
-    internal bool HasBoundedLease { get; init; }
+    // Set only by an election: how much of the lease its terms need to be left. The lease and the wait then do not
+    // depend on equal timeouts on all nodes: LeaseTiming.Bound.
+    internal TimeSpan? LeaseReserve { get; init; }
 
     internal TimeSpan EffectiveProbeInterval => ProbeInterval ?? MaxStaleness / 4;
 

@@ -137,6 +137,20 @@ public sealed partial class LayerTests
     [TestCase("Leadership", "LeaderElectionOptions")]
     public void Connections_name_no_type_of_what_is_built_on_them(string folder, string example)
     {
+        IEnumerable<string> connections = Repository.Sources($"src/{Client}/Connections")
+            .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnection.cs"))
+            .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnectionOptions.cs"));
+        Assert.That(
+            Uses(connections, folder, example), Is.Empty, "a connection knows nothing of monitors, work and leaders");
+    }
+
+    [Test]
+    public void Monitoring_names_no_type_of_elections() =>
+        Assert.That(Uses(Repository.Sources($"src/{Client}/Monitoring"), "Leadership", "ElectionRule"), Is.Empty);
+
+    // Where these files name a type of the folder. example: one of those types, to show that they were found.
+    private static IEnumerable<string> Uses(IEnumerable<string> files, string folder, string example)
+    {
         HashSet<string> types =
         [
             .. Repository.Sources($"src/{Client}/{folder}")
@@ -144,15 +158,11 @@ public sealed partial class LayerTests
                 .Select(static match => match.Groups["name"].Value),
         ];
         Assert.That(types, Does.Contain(example));
-
-        IEnumerable<string> uses =
-            from path in Repository.Sources($"src/{Client}/Connections")
-                .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnection.cs"))
-                .Append(Path.Combine(Repository.Root, "src", Client, "QuorumConnectionOptions.cs"))
+        return
+            from path in files
             from word in CommentOrWord().Matches(File.ReadAllText(path))
             where types.Contains(word.Value)
             select $"{Path.GetFileName(path)} names {word.Value}";
-        Assert.That(uses, Is.Empty, "a connection knows nothing of monitors, work and leaders");
     }
 
     [GeneratedRegex(

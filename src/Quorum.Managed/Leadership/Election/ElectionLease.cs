@@ -32,7 +32,7 @@ internal sealed class ElectionLease : IAsyncDisposable
                     Name = "election",
                     Assurance = QuorumAssurance.Leased,
                     Connection = options,
-                    HasBoundedLease = true,
+                    LeaseReserve = ElectionRule.MaxRemaining,
                 },
                 time,
                 MonitorConnection.Connector(configuration));

@@ -4,8 +4,9 @@ namespace Quorum.Managed;
 // All follow from the daemon's timeouts. Invariant: no node's lease is longer than any other node's wait, even while
 // the nodes notice a change of the timeouts one after the other.
 //
-// isBounded: for an election. The invariant then also holds between nodes that have different timeouts.
-internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time, bool isBounded = false)
+// reserve: only for an election, whose terms need that much of the lease to be left. The lease and the wait are then
+// bounded, so that the invariant also holds between nodes that have different timeouts.
+internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time, TimeSpan? reserve = null)
 {
     // The timeouts are read about this often, even if no message comes back. So a reload shortens a lease in time.
     public static readonly TimeSpan TimeoutsEvery = TimeSpan.FromMilliseconds(500);
@@ -44,7 +45,7 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time, bool isBou
 
     public TimeSpan Lease => (IsShortened ? Bound : _shortest) - margin;
 
-    public TimeSpan Wait => isBounded && _longest < Bound ? Bound : _longest;
+    public TimeSpan Wait => reserve is not null && _longest < Bound ? Bound : _longest;
 
     // What a lease has left just before it is renewed, at the least.
     public TimeSpan? MinRemaining => Lease - Renewal;
@@ -53,13 +54,11 @@ internal sealed class LeaseTiming(TimeSpan margin, TimeProvider time, bool isBou
     // the bound has shortened can need more.
     public TimeSpan? MessageInterval => Renewal / 1.8;
 
-    private bool IsShortened => isBounded && _shortest > Bound;
+    private bool IsShortened => reserve is not null && _shortest > Bound;
 
     // How old a lease can get on a healthy cluster. A lease that the bound has shortened is renewed early enough to
     // leave a term all of its time, so that the bound lowers no limit of a grace or a step.
-    private TimeSpan? Renewal => IsShortened && UsualRenewal > Lease - ElectionRule.MaxRemaining
-        ? Lease - ElectionRule.MaxRemaining
-        : UsualRenewal;
+    private TimeSpan? Renewal => IsShortened && UsualRenewal > Lease - reserve ? Lease - reserve : UsualRenewal;
 
     // A pair is sent after 1.5 times token_retransmit. The rest is for its way, and allows for a token that is lost and
     // sent again. During a change, the shorter lease keeps the quicker renewal, so that a grace which fits before and

@@ -6,10 +6,10 @@ namespace Quorum.Managed;
 // Invariant: while a lease of this node runs, no leased monitor becomes Quorate in a ring without this node. A lease
 // runs for less than consensus from a time after which every member was still in the ring. In a ring that may exclude a
 // node, no leased monitor becomes Quorate before consensus has passed since the ring's members left the ring before.
-// For an election (isBounded), LeaseTiming bounds both times.
-internal sealed class NodeLease(TimeSpan margin, TimeProvider time, bool isBounded = false)
+// For an election, which has a reserve, LeaseTiming bounds both times.
+internal sealed class NodeLease(TimeSpan margin, TimeProvider time, TimeSpan? reserve = null)
 {
-    private readonly LeaseTiming _timing = new(margin, time, isBounded);
+    private readonly LeaseTiming _timing = new(margin, time, reserve);
     private RingWait _wait = new();
     private RingProof? _proof;
     private Moment? _provedAt;

@@ -46,7 +46,7 @@ public sealed class BoundedLeaseTests
         static TimeSpan LimitOfTerm(TotemTokenTiming timing, bool isBounded)
         {
             SuspendableTimeProvider time = new();
-            LeaseTiming lease = new(TimeSpan.FromMilliseconds(LeaseScene.Margin), time, isBounded);
+            LeaseTiming lease = new(TimeSpan.FromMilliseconds(LeaseScene.Margin), time, Reserve(isBounded));
             lease.Read(new DaemonConfiguration(timing, null, OnlyTiming: true, time.Now()));
             Assert.That(lease.Refusal, Is.Null);
             return ElectionRule.MinRemaining(lease.MinRemaining);
@@ -66,9 +66,11 @@ public sealed class BoundedLeaseTests
         }
     }
 
+    private static TimeSpan? Reserve(bool isBounded) => isBounded ? ElectionRule.MaxRemaining : null;
+
     private static LeaseScene Quorate(int token, bool isBounded)
     {
-        LeaseScene scene = new(new() { HasBoundedLease = isBounded })
+        LeaseScene scene = new(new() { LeaseReserve = Reserve(isBounded) })
         {
             Timing = LeaseScene.TimingOf(token, token * 6 / 5, (int)(token / 4.2)),
         };
