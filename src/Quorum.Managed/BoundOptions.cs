@@ -20,7 +20,7 @@ public sealed partial record QuorumMonitorOptions
 
     /// <summary>Only for .NET's configuration binder. Use <see cref="ExitDelay"/>.</summary>
     [ConfigurationKeyName(nameof(ExitDelay)), EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan? BoundExitDelay { get => null; init => ExitDelay = value ?? ExitDelay; }
+    public TimeSpan? BoundExitDelay { get => null; init => GivenExitDelay = value ?? GivenExitDelay; }
 }
 
 public sealed partial record QuorumConnectionOptions
@@ -45,7 +45,7 @@ public sealed partial record LeaderElectionOptions
 {
     /// <summary>Only for .NET's configuration binder. Use <see cref="ExitDelay"/>.</summary>
     [ConfigurationKeyName(nameof(ExitDelay)), EditorBrowsable(EditorBrowsableState.Never)]
-    public TimeSpan? BoundExitDelay { get => null; init => ExitDelay = value ?? ExitDelay; }
+    public TimeSpan? BoundExitDelay { get => null; init => GivenExitDelay = value ?? GivenExitDelay; }
 }
 
 public sealed partial record RunWhileLeaderOptions

@@ -228,7 +228,11 @@ public sealed partial record QuorumMonitorOptions
     /// </para>
     /// </remarks>
     [ConfigurationIgnore]
-    public TimeSpan ExitDelay { get; init; } = StopRule.DefaultExitDelay;
+    public TimeSpan ExitDelay
+    {
+        get => GivenExitDelay ?? StopRule.DefaultExitDelay;
+        init => GivenExitDelay = value;
+    }
 
     // For a program that asks once: if a daemon keeps no record of its stalls, its answer counts at once. Without this,
     // each such program would have to wait for the daemon's timeouts.
@@ -237,6 +241,9 @@ public sealed partial record QuorumMonitorOptions
     // Set only by an election: how much of the lease its terms need to be left. The lease and the wait then do not
     // depend on equal timeouts on all nodes: LeaseTiming.Bound.
     internal TimeSpan? LeaseReserve { get; init; }
+
+    // Null if the user has not set ExitDelay. A background service then gets the setting of its host.
+    internal TimeSpan? GivenExitDelay { get; private init; }
 
     internal TimeSpan EffectiveProbeInterval => ProbeInterval ?? MaxStaleness / 4;
 

@@ -8,7 +8,7 @@ internal sealed class QuorateRunner(
     Action<Exception>? unobservedError)
 {
     // A fake has no such option, because it never ends a process.
-    public TimeSpan ExitDelay { get; init; } = Timeout.InfiniteTimeSpan;
+    public TimeSpan? ExitDelay { get; init; } = Timeout.InfiniteTimeSpan;
 
     // snapshots end when the monitor is disposed.
     public static async Task<QuorumSnapshot> WaitForQuorumAsync(

@@ -111,7 +111,7 @@ internal readonly record struct StopFacts(
     HostFacts? Host);
 
 // StopsService: whether the service was told to stop. IsStopping: whether the whole host stops.
-// ExitDelay: the one that the host gives this work. Null if the library does not run the work.
+// ExitDelay: the one that the host gives this work. Null if nothing sets it, or if the library does not run the work.
 internal readonly record struct HostFacts(
     bool HasStartedService, bool StopsService, bool IsStopping, TimeSpan ShutdownTimeout, TimeSpan? ExitDelay);
 

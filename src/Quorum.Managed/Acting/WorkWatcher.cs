@@ -151,7 +151,7 @@ internal sealed class WorkWatcher : IDisposable
             WasQuorateAtDisposal: _work.Monitor is QuorumMonitor { WasQuorateAtDisposal: true },
             IsDebugged: _work.IsDebugged(),
             WaitedForPool: MonitorClock.IsReal(_work.Time) ? servedAt - _toldAt : TimeSpan.Zero,
-            ExitDelay: host?.ExitDelay ?? _work.ExitDelay,
+            ExitDelay: host?.ExitDelay ?? _work.ExitDelay ?? StopRule.DefaultExitDelay,
             host);
     }
 
