@@ -1,7 +1,8 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed;
 
 /// <summary>
 /// A simulator per test, to inject faults into, and managed clients of it. Checks that no files are left.

@@ -1,7 +1,8 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed;
 
 /// <summary>
 /// Makes the simulator send what a later corosync could: events that are unknown today, more behind all that is known,

@@ -1,6 +1,7 @@
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>What becomes of the cancellation tokens of many calls of RunWhileQuorateAsync in one quorate period.</summary>
 public sealed class FinishedWorkTests

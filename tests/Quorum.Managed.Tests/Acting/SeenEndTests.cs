@@ -1,6 +1,7 @@
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// Work that sees its term or its lease end before its token is cancelled, as after a pause of the process. If it then

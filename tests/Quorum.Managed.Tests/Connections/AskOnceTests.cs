@@ -1,8 +1,9 @@
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // How a program that asks once connects, and which service it would blame for a timeout.
 public sealed class AskOnceTests : SimulatorFixture

@@ -3,7 +3,7 @@ using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 using Quorum.Managed.TestSupport.Raw;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// A client of a daemon that lies in every field and at every step, on real sockets and files: connecting, requests,

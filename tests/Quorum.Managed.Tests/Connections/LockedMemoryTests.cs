@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>Cluster daemons commonly lock their memory, which includes the files of their connections.</summary>
 [NonParallelizable]

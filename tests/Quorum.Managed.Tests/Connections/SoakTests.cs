@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// Connections made and ended in every way, again and again: nothing may be left.

@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // What a candidate with the default source does and says when Pacemaker comes and goes.
 [Category(Lane.Slow)]

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // Keeps what a source of leaders reports, with all repeats and without ordinary waits.
 internal sealed class ElectionReports(Action<Exception?>? failed = null) : IElectionReports

@@ -3,7 +3,7 @@ using System.Text;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // The leader has a clock of its own. While only the observer's clock moves, the leader hangs.
 public sealed class HungLeaderTests : SimulatorFixture

@@ -1,9 +1,10 @@
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cmap;
 using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 public sealed class LeaderBoardTests : SimulatorFixture
 {

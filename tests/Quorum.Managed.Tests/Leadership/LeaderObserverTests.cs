@@ -1,8 +1,9 @@
 using System.Text;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 [Category(Lane.Slow)]
 public sealed class LeaderObserverTests

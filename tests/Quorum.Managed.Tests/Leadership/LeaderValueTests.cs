@@ -1,6 +1,6 @@
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // Pacemaker has chosen node 1. Each process there names that node, but only the leader has the value. The clock
 // advances only where a test says so.

@@ -1,7 +1,7 @@
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>What a process that does not lead answers on the board when it is asked for its role.</summary>
 public sealed class StandingTests : SimulatorFixture

@@ -1,6 +1,7 @@
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>A program that reads its clock, and then compares that with the term's ValidUntil.</summary>
 public sealed class ValidUntilTests

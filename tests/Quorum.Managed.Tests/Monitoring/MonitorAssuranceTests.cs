@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>What a yes of each assurance is worth, tried without corosync as a user would.</summary>
 public sealed class MonitorAssuranceTests

@@ -2,9 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // What a monitor reads from the services beside quorum, over real connections.
 public sealed class MonitorReadingTests : SimulatorFixture

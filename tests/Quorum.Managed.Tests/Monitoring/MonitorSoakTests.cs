@@ -1,8 +1,9 @@
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// A monitor for a day, on a clock that runs a hundred times as fast, whose connections to corosync keep failing.

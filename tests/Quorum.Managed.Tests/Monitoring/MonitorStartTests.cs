@@ -1,6 +1,7 @@
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>The monitors of a process take turns to connect.</summary>
 public sealed class MonitorStartTests

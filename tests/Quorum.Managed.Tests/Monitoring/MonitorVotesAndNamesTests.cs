@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>A monitor that includes votes and names, over both transports.</summary>
 [TestFixture(IpcConnectionType.SharedMemory, false)]

@@ -1,7 +1,8 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // What it costs a program that asks once to look for a left-over two_node, or for too many votes.
 public sealed class SingleQuestionCostTests : SimulatorFixture

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // Lets something happen at one reading of the clock, as if the process were suspended there.
 internal sealed class InterruptedClock(TimeProvider time) : TimeProvider, IPausableClock

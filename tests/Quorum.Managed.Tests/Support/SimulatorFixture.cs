@@ -1,8 +1,8 @@
 using Quorum.Managed.Protocol;
-using Quorum.Managed.Tests;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // Three simulated nodes whose messages a test can change, a name for an election, and a clock for the library.
 public abstract class SimulatorFixture : IOutgoingMessages

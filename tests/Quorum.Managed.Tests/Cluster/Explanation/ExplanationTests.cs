@@ -1,7 +1,8 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// What an explanation foretells, against simulated clusters of which the nodes then leave. The simulator follows real

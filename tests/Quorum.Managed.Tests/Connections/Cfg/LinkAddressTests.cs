@@ -1,9 +1,10 @@
 using System.Net;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cfg;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>
 /// cfg reports one address family for all links of a node. The library still shows only addresses that the node has.

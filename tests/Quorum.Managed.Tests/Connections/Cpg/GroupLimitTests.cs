@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>The limit of a group's members holds for joins that are under way together.</summary>
 public sealed class GroupLimitTests : SimulatorFixture

@@ -1,7 +1,7 @@
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>What a user's group refuses: sending without reading, and a corosync that loses messages.</summary>
 public sealed class GroupSafeguardTests : SimulatorFixture

@@ -1,4 +1,4 @@
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 public sealed class ElectionLeaseLengthTests : SimulatorFixture
 {

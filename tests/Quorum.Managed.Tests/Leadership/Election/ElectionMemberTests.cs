@@ -4,9 +4,10 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 public sealed class ElectionMemberTests : SimulatorFixture
 {

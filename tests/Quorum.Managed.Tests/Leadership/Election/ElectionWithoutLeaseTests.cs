@@ -1,7 +1,8 @@
 using Quorum.Managed.Ipc;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>What an election says when its node gets no lease.</summary>
 public sealed class ElectionWithoutLeaseTests

@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 [SupportedOSPlatform("linux")]
 public sealed class OwnTokenTests : SimulatorFixture

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
-using Quorum.Managed.Tests;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 public sealed class PacemakerSourceTests : SimulatorFixture
 {

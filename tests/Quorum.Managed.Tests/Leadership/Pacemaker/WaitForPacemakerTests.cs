@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 using Quorum.Managed.Protocol.Cpg;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // What a candidate with LeaderSource.Pacemaker does and says while Pacemaker gives it no term.
 [Category(Lane.Slow)]

@@ -1,7 +1,8 @@
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // A single node has a lease and a leader, unless it runs with the corosync.conf of Debian's package.
 [Category(Lane.Slow)]

@@ -1,9 +1,10 @@
 using System.Net.Sockets;
 using Quorum.Managed.Ipc;
 using Quorum.Managed.Protocol;
+using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 /// <summary>The group in which a process sends the messages of its leases.</summary>
 [Category(Lane.Slow)]

@@ -1,7 +1,7 @@
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
-namespace Quorum.Managed.Testing.Tests;
+namespace Quorum.Managed.Tests;
 
 // What a lease rests on stays true if something happens between two steps.
 public sealed class LeaseOrderTests : SimulatorFixture
