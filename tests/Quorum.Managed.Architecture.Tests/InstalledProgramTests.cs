@@ -122,9 +122,13 @@ public sealed class InstalledProgramTests
         return int.Parse(result.Output.Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
+    // tests/run.sh sets that variable, and .NET's thread pool would load ICU to read it.
     private static NodeProcess Start(string folder, QuorumSimulator simulator, params string[] arguments) =>
         NodeProcess.Start(
-            [Path.Combine(folder, "Installed"), .. arguments],
+            [
+                "env", "-u", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", Path.Combine(folder, "Installed"),
+                .. arguments,
+            ],
             [WithoutIcu, new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
             keepOutput: true);
 
