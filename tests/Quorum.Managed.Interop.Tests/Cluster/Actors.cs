@@ -63,11 +63,15 @@ internal sealed class Actors : IAsyncDisposable
     {
         foreach ((int node, int[] side) in quorate)
         {
-            await Wait.UntilAsync(
-                () => _monitors[node - 1].Current is var now
-                    && now.Members.Select(static id => (int)id.Value).Order().SequenceEqual(side)
-                    && (now.UnknownReason == QuorumUnknownReason.NotExclusive || (now.IsQuorate && IsDecided(side))),
-                $"a lease and a leader for node {node}, or a refusal");
+            try
+            {
+                await Wait.UntilAsync(
+                    () => IsSettled(node, side), $"a lease and a leader for node {node}, or a refusal");
+            }
+            catch (TimeoutException e)
+            {
+                throw new TimeoutException(string.Join('\n', side.Select(Describe).Prepend(e.Message)), e);
+            }
         }
 
         CompareLeases();
@@ -96,6 +100,13 @@ internal sealed class Actors : IAsyncDisposable
         _stop.Dispose();
         File.Delete("/dev/shm/quorum_managed.election." + _name);
     }
+
+    private bool IsSettled(int node, int[] side) => _monitors[node - 1].Current is var now
+        && now.Members.Select(static id => (int)id.Value).Order().SequenceEqual(side)
+        && (now.UnknownReason == QuorumUnknownReason.NotExclusive || (now.IsQuorate && IsDecided(side)));
+
+    private string Describe(int node) => $"node {node}: {_monitors[node - 1].Current}; its candidate is "
+        + $"{_candidates[node - 1].Status}: {_elections[node - 1].Error?.Message}";
 
     private bool IsDecided(int[] side) => side.Select(node => _elections[node - 1]).Any(static election =>
         election.Current is not null
