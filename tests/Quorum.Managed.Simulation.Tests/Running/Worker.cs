@@ -11,8 +11,9 @@ internal sealed class Worker : IDisposable
 
     private const int LooksAtBlockedStep = 5;
 
-    // A seed takes a fraction of a second of processor time. One that takes this much loops without reading a clock.
-    private static readonly TimeSpan LongestSeed = TimeSpan.FromSeconds(20);
+    // A seed takes a fraction of a second of processor time, but a worker's first one up to 20 s, because it compiles
+    // the library. One that takes this much loops without reading a clock.
+    private static readonly TimeSpan LongestSeed = TimeSpan.FromMinutes(2);
 
     private readonly Queue<(int Seed, string Line)> _asked = new();
     private Process? _process;
