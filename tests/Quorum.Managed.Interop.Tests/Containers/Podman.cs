@@ -136,9 +136,10 @@ internal sealed class Podman : IAsyncDisposable
     private async Task BuildAsync(string file)
     {
         // A node with socket files has a /tmp of its own, where the checkout may be. It sees /var/tmp.
+        // Podman counts its own start of a health check against the timeout, and on busy processors that takes seconds.
         string context = await CopyAsync(
             "context",
-            "install -D \"$1\" \"$0/quorum\" && cp \"$2\" \"$0\"",
+            "install -D \"$1\" \"$0/quorum\" && sed 's/--timeout=3s/--timeout=1m/' \"$2\" >\"$0/Containerfile\"",
             file,
             Path.Combine(Repository.Root, "deploy", "Containerfile"));
         string recipe = Path.Combine(context, "Containerfile");
