@@ -92,11 +92,7 @@ internal sealed partial class Checker
         int[] counts = [.. client.Requests.Zip(requestsBefore, static (now, before) => now - before)];
         (int requests, int connects) = (counts.Sum(), client.Connects - connectsBefore);
         client.Counted = (Now, [.. client.Requests], client.Connects, client.NewNodeLists, isCalm);
-
-        // A join that waits reads its group member by member. That takes up to 250 more requests than asking for all
-        // members at once, and an election has two such groups.
-        int lists = !client.IsElection ? 0 : world.Setup.HasTwoElections ? 1000 : 500;
-        Require(requests < (2500 * world.Setup.Haste) + lists, $"{process} sends {requests} requests in 5 s");
+        Require(requests < 2500 * world.Setup.Haste, $"{process} sends {requests} requests in 5 s");
         Require(connects < 200, $"{process} connects {connects} times in 5 s");
         if (!isCalm || !wasCalm || _changedAt > since
             || Moment.Later(process.Node.Daemon!.ServesSince, process.WellSince) + LongestPause > since
