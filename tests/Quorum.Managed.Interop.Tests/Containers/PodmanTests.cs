@@ -122,7 +122,7 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
     public async Task The_health_check_follows_the_daemon()
     {
         await _podman.StartDetachedAsync("health", [.. Host, Podman.Image]);
-        await UntilHealthyAsync();
+        Assert.That(await HealthAsync(), Is.EqualTo("healthy"));
         await _cluster.PauseAsync(1);
         try
         {
@@ -133,7 +133,16 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
             await _cluster.ContinueAsync(1);
         }
 
-        await UntilHealthyAsync();
+        // A daemon that stood still is not believed before its token is seen again, which takes a second or two.
+        long continued = Stopwatch.GetTimestamp();
+        string health;
+        do
+        {
+            health = await HealthAsync();
+        }
+        while (health != "healthy" && Stopwatch.GetElapsedTime(continued) < Patience
+            && await Wait.BeforeAskingAgainAsync());
+        Assert.That(health, Is.EqualTo("healthy"));
         await _podman.ExpectAsync("rm", "-f", "-t", "0", "health");
     }
 
@@ -191,20 +200,6 @@ public sealed class PodmanTests(ClusterIpc ipc) : CorosyncFixture
         await watch.ExpectAsync(Patience, "disconnected");
         await _cluster.StartNodeAsync(1);
         await watch.ExpectAsync(Patience, "connected", "Q 1 [1]");
-    }
-
-    // A daemon that stood still is not believed before its token is seen again, which takes a second or two.
-    private async Task UntilHealthyAsync()
-    {
-        long start = Stopwatch.GetTimestamp();
-        string health;
-        do
-        {
-            health = await HealthAsync();
-        }
-        while (health != "healthy" && Stopwatch.GetElapsedTime(start) < Patience
-            && await Wait.BeforeAskingAgainAsync());
-        Assert.That(health, Is.EqualTo("healthy"));
     }
 
     // Without systemd podman runs no health check by itself.
