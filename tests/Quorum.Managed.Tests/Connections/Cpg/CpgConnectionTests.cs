@@ -110,6 +110,35 @@ public sealed class CpgConnectionTests() : ServiceFixture("cpg")
         Assert.That(hasWaited);
     }
 
+    // Each list costs corosync a request for each member, and all joins of a node wait for the same ring.
+    [Test]
+    [Category(Lane.Slow)]
+    public async Task Join_that_waits_for_a_ring_soon_lists_its_group_only_five_times_a_second()
+    {
+        int lists = 0;
+        Task<RawPeer> served = Daemon.ServeAsync(peer =>
+        {
+            uint[] others = [.. Enumerable.Range(0, 8).Select(static number => 0x70000000 + (uint)number)];
+            AcceptClient(peer);
+            List(peer, others);
+            _ = peer.ReadRequest();
+            peer.Respond(Status(CpgJoinRequest.Id));
+            byte[][][] list = Members(others);
+            for (int step = 0; peer.ReadRequest()[0] != CpgLeaveRequest.Id; step++)
+            {
+                peer.Respond(list[step % list.Length][0]);
+                lists = 1 + (step / list.Length);
+            }
+        });
+        using CpgConnection connection = await ConnectAsync(TimeSpan.FromSeconds(3));
+
+        _ = await Assert.CatchAsync<QuorumException>(() => connection.JoinAsync("waiting").AsTask());
+        LetLeave(await served);
+
+        // A dozen in the first second, and five in each of the others.
+        Assert.That(lists, Is.InRange(1, 25));
+    }
+
     // LeaderElection.DisposeAsync waits for such a join.
     [Test]
     [Category(Lane.Slow)]
