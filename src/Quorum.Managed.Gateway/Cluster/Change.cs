@@ -34,6 +34,13 @@ internal sealed record Change(
             },
         };
 
+    // A gateway that is suspended notices only afterwards that its last answer has expired.
+    public static DateTimeOffset StartOfState(QuorumSnapshot snapshot, TimeSpan maxStaleness) =>
+        snapshot.State == QuorumState.Unknown
+        && snapshot.ConfirmedBefore + maxStaleness is { } expiry && expiry < snapshot.Since
+            ? expiry
+            : snapshot.Since;
+
     // Whether to report this change to a receiver that already knows the last one. A renewed proof is not reported. The
     // start of a gateway is not reported either, because it says nothing about the cluster. But if the start takes
     // long, it is reported, because work from before the start may still be running.

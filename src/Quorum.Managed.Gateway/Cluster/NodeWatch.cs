@@ -137,11 +137,9 @@ internal sealed class NodeWatch(
         }
 
         _recordedVersion = snapshot.Version;
-
-        // A gateway that is suspended notices only afterwards that its last answer has expired.
-        DateTimeOffset time = history.Changes is [var last, ..] && last.State == snapshot.State ? DateTimeOffset.UtcNow
-            : snapshot.LastConfirmed + monitors.MaxStaleness is { } expiry && expiry < snapshot.Since ? expiry
-            : snapshot.Since;
+        DateTimeOffset time = history.Changes is [var last, ..] && last.State == snapshot.State
+            ? DateTimeOffset.UtcNow
+            : Change.StartOfState(snapshot, monitors.MaxStaleness);
         return history.Add(Change.Of(snapshot, time), monitors.SinceStart);
     }
 
