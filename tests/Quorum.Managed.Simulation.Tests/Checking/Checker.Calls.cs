@@ -33,6 +33,7 @@ internal sealed partial class Checker
         }
 
         last?.HasCallEnded = true;
+        job.LastCallHasThrown = error is not null;
     }
 
     // How a call without a host may end.

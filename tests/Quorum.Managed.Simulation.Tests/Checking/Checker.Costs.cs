@@ -145,6 +145,9 @@ internal sealed partial class Checker
         // If corosync expects more votes than the list has, the list is read again, with a longer search for its end.
         bool seemsShort = client.Process.Node.Daemon!.Votes.Barrier > client.Process.Node.Configuration.AllVotes;
         int perList = seemsShort ? 58 + (6 * nodes) : 17 + (3 * nodes);
+
+        // After a refused reload, the list is compared with the votes and the nodes that corosync runs with.
+        perList += client.Process.Node.Daemon.HasRefused ? 12 + nodes : 0;
         return service switch
         {
             Service.Quorum => 1.3 * (pairs + Math.Max(asked, 1 + (Window / options.EffectiveProbeInterval))),

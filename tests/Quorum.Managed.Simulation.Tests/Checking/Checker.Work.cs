@@ -79,10 +79,13 @@ internal sealed partial class Checker
     public static void ReportedLate(Stint stint) =>
         Require(!stint.Process.HasNewThreads, $"the refusal of an earlier token stops {stint}");
 
-    // The step must fit, at the least if it began at once.
+    // The step must fit, at the least if it began at once. The wait can notice its monitor's disposal before that has
+    // cancelled the work.
     public void WaitedForTime(Stint stint, Task waiting, Moment stepEnds)
     {
-        Require(!waiting.IsFaulted, $"{stint} cannot wait for time: {waiting.Exception}");
+        bool isDisposed = waiting.Exception?.InnerException is ObjectDisposedException
+            && stint is { Job.Leads: false, Process.StoppingSince: not null };
+        Require(!waiting.IsFaulted || isDisposed, $"{stint} cannot wait for time: {waiting.Exception}");
         Require(
             !waiting.IsCompletedSuccessfully || stint.Source != LeaderSource.Election && stint.Job.Leads
                 || stepEnds <= LeaseEnds(stint.Client) + Slack,

@@ -106,6 +106,8 @@ internal sealed class Job
 
     public Moment CallEndedAt { get; set; }
 
+    public bool LastCallHasThrown { get; set; }
+
     // The first error that its background service has logged.
     public Exception? LoggedError { get; set; }
 
@@ -263,6 +265,12 @@ internal sealed class Job
         Task waiting = stint.Term?.WaitForTimeAsync(step) ?? Process.Monitor!.WaitForLeaseAsync(step, stint.Lost);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         World.Checker.WaitedForTime(stint, waiting, began + step);
+        if (waiting.IsFaulted)
+        {
+            // Users' work does not catch this, and the library must not report it.
+            await waiting;
+        }
+
         return waiting.IsCompletedSuccessfully;
     }
 
