@@ -33,18 +33,21 @@ internal static class Strangers
     {
         (uint process, byte[] message) = group == UserProcess.Candidates ? ToCandidates()
             : (Noise, Encoding.UTF8.GetBytes(Chance.Of(BrokenNotices)));
+        Action? whenRead = null;
         if (process == NewerVersion)
         {
-            // It makes the candidates wait for 5 s, or for their lease duration. A ring can hold its message up.
+            // It makes the candidates wait for 5 s, or for their lease duration. A ring can hold its message up, and a
+            // process can read it late.
             TimeSpan wait = TimeSpan.FromSeconds(Math.Max(leaseDuration.TotalSeconds, 5) + 0.2);
-            daemon.Totem.Send(receiver => receiver.Node.Cluster.Disturb(wait));
+            whenRead = () => daemon.Node.Cluster.Disturb(wait);
+            daemon.Totem.Send(_ => whenRead());
         }
 
         long token = process == Elder ? ElectionMessage.Read(message)!.Value.HighestToken : 0;
         GroupMember sender = new(group, daemon.Node.Id, process);
         daemon.Node.Cluster.AreTokensOfClock &= token == 0;
         daemon.Totem.Send(receiver => receiver.Each<CpgSession>(session => session.TellMessage(
-            sender, message, token == 0 ? null : () => NoteToken(session, token))));
+            sender, message, token == 0 ? whenRead : () => NoteToken(session, token))));
         return $"the stranger {process} on {daemon.Node} sends to {group}";
     }
 

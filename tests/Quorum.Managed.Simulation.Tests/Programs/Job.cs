@@ -328,6 +328,9 @@ internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
     // The connection to the candidates on which it was elected.
     public Session? Group { get; set; }
 
+    // For Pacemaker's leader: the tokens of the elected leaders that were outside of its ring when it began.
+    public HashSet<ulong> CutOffTerms { get; } = [];
+
     // The library has said that nobody else leads before this.
     public Moment PromisedUntil { get; set; }
 
