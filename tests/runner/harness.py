@@ -7,7 +7,7 @@ import sys
 from xml.etree import ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FORMER = '7d6d0ece'  # 0.10.0, the previous release
+FORMER = 'b8d7a9fc'  # 0.11.0, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
