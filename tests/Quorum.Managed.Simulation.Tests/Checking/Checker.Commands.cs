@@ -39,7 +39,7 @@ internal sealed partial class Checker
             command.Group = command.Source == LeaderSource.Election ? exec.Client.Candidate : null;
             Require(
                 _commands.TrueForAll(other => other.Exec.Machine.IsAsleep || IsOverlooked(other.Group, command.Source)
-                    || IsCutOff(other.Group, command.Source, exec.Node)
+                    || IsCutOff(other.Group, command.Source, exec)
                     || AreUnmet(other.Group, command.Group) || IsUnlisted(exec, other.Exec)),
                 $"{command} runs beside {_commands.FirstOrDefault()}");
             _commands.Add(command);

@@ -129,6 +129,9 @@ internal sealed class Client(UserProcess process, string name)
     // When it has found the candidates' group empty after it had found members there. Only Pacemaker's leader looks.
     public Moment? CandidatesGoneAt { get; private set; }
 
+    // When it last found a candidate on each node.
+    public Dictionary<int, Moment> CandidateSeenAt { get; } = [];
+
     public bool HasClaimed { get; set; }
 
     public bool HasFoundNoPacemaker { get; set; }
@@ -172,8 +175,11 @@ internal sealed class Client(UserProcess process, string name)
         }
     }
 
-    public void NoteCandidates(bool areAny) =>
-        (CandidatesGoneAt, _sawCandidates) = (_sawCandidates ? Scheduler.Now : CandidatesGoneAt, areAny);
+    public void NoteCandidates(int[] nodes)
+    {
+        (CandidatesGoneAt, _sawCandidates) = (_sawCandidates ? Scheduler.Now : CandidatesGoneAt, nodes.Length > 0);
+        Array.ForEach(nodes, node => CandidateSeenAt[node] = Scheduler.Now);
+    }
 
     public void NoteTiming(object monitor, Timing timing)
     {

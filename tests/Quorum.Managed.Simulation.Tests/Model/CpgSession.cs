@@ -157,9 +157,9 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
 
         if (asked == UserProcess.Candidates)
         {
-            bool hasCandidates = Daemon.Groups.MembersOf(UserProcess.Candidates)
-                .Any(member => _nodes.Has((int)member.NodeId.Value));
-            WhenAnswerIsTaken(() => Client.NoteCandidates(hasCandidates));
+            int[] nodes = [.. Daemon.Groups.MembersOf(UserProcess.Candidates)
+                .Select(static member => (int)member.NodeId.Value).Where(_nodes.Has)];
+            WhenAnswerIsTaken(() => Client.NoteCandidates(nodes));
         }
 
         return id == CpgLocalGetRequest.Id

@@ -328,7 +328,7 @@ internal sealed class Stint(Job job, Leadership? term, CancellationToken lost)
     // The connection to the candidates on which it was elected.
     public Session? Group { get; set; }
 
-    // For Pacemaker's leader: the tokens of the elected leaders that were outside of its ring when it began.
+    // For Pacemaker's leader: the tokens of the elected leaders that were cut off before it could see them.
     public HashSet<ulong> CutOffTerms { get; } = [];
 
     // The library has said that nobody else leads before this.

@@ -72,6 +72,21 @@ public sealed class WaitForPacemakerTests : SimulatorFixture
         UnobservedExceptions.AssertNone();
     }
 
+    // An elected leader that is cut off keeps its lease, which lasts 15 s by default.
+    [Test]
+    public async Task Chosen_candidate_waits_for_the_lease_of_an_electing_process_that_is_cut_off()
+    {
+        await using CpgConnection elects = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        Nodes[1].SetKey(Key, Chosen);
+        Task<ILeaderTerm> leading = LeadAsync();
+        await SaysAsync("a process on node 2 elects a leader");
+
+        long cut = Time.GetTimestamp();
+        Nodes.Cluster.Partition([2], [1, 3]);
+        Assert.That(await SourceOfAsync(leading), Is.EqualTo(LeaderSource.Pacemaker));
+        Assert.That(Time.GetElapsedTime(cut), Is.AtLeast(TimeSpan.FromSeconds(15)));
+    }
+
     [Test]
     public async Task Candidate_that_stands_by_makes_no_new_connection()
     {
