@@ -4,8 +4,9 @@
 #   deploy/add-feed.sh FOLDER
 #
 # It packs the libraries into FOLDER/quorum-packages, and adds that feed to FOLDER/nuget.config. NuGet then takes our
-# packages from that feed alone, and all others from the feeds that it used before. Needs Linux and the .NET SDK.
-# On another system it changes nothing, and prints two commands that do the same.
+# packages from that feed alone, and all others from the feeds that it used before. The last line of the output
+# is the command that adds the package. Needs Linux and the .NET SDK. On another system it changes nothing, and prints
+# two commands that do the same.
 set -euo pipefail
 [[ $# == 1 && -d $1 ]] || { echo "usage: $0 FOLDER    (the folder of your project or solution)" >&2; exit 64; }
 if [[ $(uname) != Linux ]]; then
@@ -31,9 +32,12 @@ echo "Building the packages. This takes about a minute, and longer on a busy mac
 deploy/pack.sh "$folder/quorum-packages" libraries
 # The spellings that NuGet reads, in its order.
 for config in nuget.config NuGet.config NuGet.Config; do [[ ! -f $folder/$config ]] || break; done
+version=${QuorumVersion:-$(sed -n 's|.*>\([^<]*\)</QuorumVersion>.*|\1|p' Directory.Build.props)}
 cat <<END
 The packages are in $folder/quorum-packages. $next that folder and $config.
 A Dockerfile needs these lines before "dotnet restore", or NuGet asks other feeds for our packages:
     COPY $config .
     COPY quorum-packages quorum-packages
+To add the library or to upgrade it, run this in your project's folder. Our other packages need the same version.
+    dotnet add package Quorum.Managed --version $version
 END

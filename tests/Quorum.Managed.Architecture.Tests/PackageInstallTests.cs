@@ -35,6 +35,9 @@ public sealed class PackageInstallTests
     private static string[] Recipe =>
         PackageFeed.Read("README.md").Split("## Install")[1].Split("```")[1].Split('\n')[1..^1];
 
+    // What the recipe's script prints last.
+    private static string AddPackage => $"dotnet add package Quorum.Managed --version {Build.Version}";
+
     private static string Program => $"dotnet '{Repository.Root}/deploy/AddFeed/bin/{Build.Configuration}/AddFeed.dll'";
 
     private static string AddFeed => $"{Program} .";
@@ -67,8 +70,8 @@ public sealed class PackageInstallTests
         File.Delete($"{_root}/repository/service/service.csproj");
         Configure(Own, Cleared);
         string recipe = string.Join('\n', Recipe).Replace("~/", $"'{_root}'/repository/", StringComparison.Ordinal);
-        string output = await RunAsync($"unset DOTNET_CLI_HOME; cd '{Repository.Root}'\n{recipe}");
-        Assert.That(output, Does.Contain("COPY nuget.config .\n"));
+        string output = await RunAsync($"unset DOTNET_CLI_HOME; cd '{Repository.Root}'\n{recipe}\n{AddPackage}");
+        Assert.That(output, Does.Contain("COPY nuget.config .\n").And.Contain($" {AddPackage}\n"));
         Write("repository/Directory.Build.targets", $"<Project><ItemGroup>{References}</ItemGroup></Project>");
         await AssertCloneRestoresAsync();
     }
@@ -264,7 +267,7 @@ public sealed class PackageInstallTests
 
     // As the recipe, but with the packages of this build.
     private Task<string> InstallAsync(string folder = ".") =>
-        RunAsync($"(cd {folder}; {AddFeed}; cp '{PackageFeed.Packages}'/*.nupkg quorum-packages); {Recipe[^1]}");
+        RunAsync($"(cd {folder}; {AddFeed}; cp '{PackageFeed.Packages}'/*.nupkg quorum-packages); {AddPackage}");
 
     private async Task AssertCloneRestoresAsync()
     {

@@ -33,8 +33,6 @@ public sealed class PackageTests
         Console.WriteLine(await monitor.WaitForQuorumAsync(limit.Token));
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
-
     // The kind of custom debug information that holds a source file. Portable PDB specification.
     private static readonly Guid EmbeddedSource = new("0E8A571B-6926-466E-B4AD-8AB04611F5FE");
 
@@ -149,33 +147,6 @@ public sealed class PackageTests
         Assert.That((inquorate.ExitCode, inquorate.Output.Trim()), Is.EqualTo((1, "not quorate")), inquorate.Error);
     }
 
-    [Test]
-    [Category(Lane.Rare)]
-    public async Task Library_installs_by_the_line_of_the_readme_and_its_program_runs()
-    {
-        string project = Path.Combine(PackageFeed.Folder, "Reader");
-        await PackageFeed.RunAsync("dotnet", "new", "console", "-o", project);
-        await PackageFeed.WriteSourcesAsync(project);
-        await PackageFeed.RunLineAsync("README.md", "dotnet add package", project);
-        await File.WriteAllTextAsync(
-            Path.Combine(project, "Program.cs"), Between(PackageFeed.Read("README.md"), "```csharp\n", "```"));
-        await PackageFeed.BuildAsync(project);
-        await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
-        await using NodeProcess program = NodeProcess.Start(
-            Urgent.Command("dotnet", Path.Combine(project, "out/Reader.dll")),
-            [new("QUORUM_ENDPOINT", simulator.Endpoint)],
-            keepOutput: true);
-        await program.ReadUntilAsync(static line => line == "quorate now: True", Patience);
-        await ReadAsync("QuorumChanged { Quorate = True");
-        simulator.Cluster.Partition([1], [2, 3]);
-        await ReadAsync("QuorumChanged { Quorate = False");
-        simulator.Cluster.Heal();
-        await ReadAsync("QuorumChanged { Quorate = True");
-
-        Task ReadAsync(string start) =>
-            program.ReadUntilAsync(line => line.StartsWith(start, StringComparison.Ordinal), Patience);
-    }
-
     // A debugger looks for symbols in the assembly and beside it, and NuGet puts none there.
     [Test]
     [Category(Lane.Rare)]
@@ -256,12 +227,6 @@ public sealed class PackageTests
         await PackageFeed.RunLineAsync("src/Quorum.Managed.Gateway/README.md", "dotnet tool install", home);
         await GatewayStart.AssertServesAsync(
             Path.Combine(home, ".dotnet/tools/quorum-gateway"), Path.Combine(home, "state"));
-    }
-
-    private static string Between(string text, string from, string to)
-    {
-        int start = text.IndexOf(from, StringComparison.Ordinal) + from.Length;
-        return text[start..text.IndexOf(to, start, StringComparison.Ordinal)];
     }
 
     // With the first patch: a package that asked for a newer one would fail here (NU1605).

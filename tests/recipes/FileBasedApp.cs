@@ -1,4 +1,4 @@
-#:package Quorum.Managed@0.11.1
+#:package Quorum.Managed@*
 using Quorum.Managed;
 
 await using QuorumConnection connection = await QuorumConnection.ConnectAsync();
