@@ -7,7 +7,7 @@ import sys
 from xml.etree import ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FORMER = 'b8d7a9fc'  # 0.11.0, the previous release
+FORMER = 'ac0985e6'  # 0.11.1, the previous release
 
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
