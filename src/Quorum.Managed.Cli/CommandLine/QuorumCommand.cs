@@ -95,8 +95,8 @@ internal static class QuorumCommand
             "  1    This node is not quorate.\n" +
             "  2    The state is unknown, for example because corosync is down.\n" +
             "  64   The command line is invalid.\n" +
-            "\n\"check --without\" and \"wait --leader\" ask a different question. For\n" +
-            "them, 0 means yes, 1 means no, and 2 means unknown.",
+            "\n\"check --without\", \"wait --leader\" and \"wait --standby\" ask a different\n" +
+            "question. For them, 0 means yes, 1 means no, and 2 means unknown.",
         "watch" => "\n\nExit codes:\n" +
             "  0    The command was stopped by a signal, such as Ctrl-C.\n" +
             "  2    corosync could not be reached at the start (see --wait).\n" +

@@ -25,6 +25,13 @@ internal static class LeaderText
     public static string NameOf(LeaderInfo leader) =>
         PrintableText.Of(leader.NodeName ?? $"node {leader.NodeId}");
 
+    // known: the elections that exist.
+    public static string NoSuchElection(string name, IEnumerable<string> known) =>
+        $"nobody leads or stands for '{name}'. "
+        + (string.Join(", ", known.Order(StringComparer.Ordinal)) is { Length: > 0 } list
+            ? $"There are {list}."
+            : "There is no election.");
+
     // why: null if somebody leads. standbys: null if nobody does. Both are null if the processes are not known.
     public static string JsonOf(string election, LeaderInfo? leader, NoLeader? why = null, Standbys? standbys = null) =>
         JsonFields.Line(json => Write(json, election, leader, why, standbys));

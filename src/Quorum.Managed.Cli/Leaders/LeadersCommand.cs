@@ -54,7 +54,7 @@ internal static class LeadersCommand
         {
             host.WriteError(name is null
                 ? "there is no election in this cluster."
-                : $"nobody leads or stands for '{name}'. {Known(known)}");
+                : LeaderText.NoSuchElection(name, known));
             host.WriteError(answer.WhyNoProcess!);
             return ExitCodes.NothingFound;
         }
@@ -138,11 +138,10 @@ internal static class LeadersCommand
             [.. OnMembers(election)],
             pacemaker.Chosen.ContainsKey(election) ? true : list.HasPacemaker ? false : null);
 
-        // A group can keep processes of a node that has long gone.
-        IEnumerable<NamedProcess> OnMembers(string election) => list.ProcessesOf(election)!
-            .Where(one => one.HasAnswered || (quorum?.Members.Contains(one.Member.NodeId) ?? first.Nodes.Any(
-                node => node.Id == one.Member.NodeId && node.State != ClusterNodeState.Absent)))
-            .Select(one => new NamedProcess(one, list.Configuration.Nodes.GetValueOrDefault(one.Member.NodeId)?.Name));
+        IEnumerable<NamedProcess> OnMembers(string election) => NamedProcess.OnMembers(list, election, IsMember);
+
+        bool IsMember(NodeId id) => quorum?.Members.Contains(id)
+            ?? first.Nodes.Any(node => node.Id == id && node.State != ClusterNodeState.Absent);
 
         bool IsWanted(string election) => name is null || string.Equals(election, name, StringComparison.Ordinal);
     }
@@ -224,9 +223,6 @@ internal static class LeadersCommand
                 [],
                 answer.IsInUse || list.HasPacemaker ? (answer with { IsInUse = true }).Note : null));
     }
-
-    private static string Known(IEnumerable<string> names) =>
-        string.Join(", ", names) is { Length: > 0 } list ? $"There are {list}." : "There is no election.";
 
     // Known: the names of all elections, also of those that were not asked.
     private sealed record Answer(KeyValuePair<string, LeaderInfo?>[] Shown, string[] Known, Doubt? Doubt)

@@ -79,6 +79,8 @@ internal sealed record NamedProcess(ElectionProcess Process, string? NodeName)
 {
     public CpgMember Member => Process.Member;
 
+    public string Node => PrintableText.Of(NodeName ?? $"node {Member.NodeId}");
+
     // A word of the JSON too.
     public string? Role => Process.Role switch
     {
@@ -98,8 +100,14 @@ internal sealed record NamedProcess(ElectionProcess Process, string? NodeName)
         _ => $"{Role}",
     };
 
+    // The processes that the list has found. A group can keep processes of a node that has long gone.
+    public static IEnumerable<NamedProcess> OnMembers(LeaderList list, string election, Func<NodeId, bool> isMember) =>
+        list.ProcessesOf(election)!
+            .Where(one => one.HasAnswered || isMember(one.Member.NodeId))
+            .Select(one => new NamedProcess(one, list.Configuration.Nodes.GetValueOrDefault(one.Member.NodeId)?.Name));
+
     public override string ToString() =>
         (Process.ProcessId is { } id ? $"process {id}" : "a process with an unknown id")
         + (Process.Answer is { IsInContainer: true } ? " of a container" : "")
-        + $" on {PrintableText.Of(NodeName ?? $"node {Member.NodeId}")}";
+        + $" on {Node}";
 }

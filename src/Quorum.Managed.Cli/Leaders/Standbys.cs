@@ -12,9 +12,15 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
         : Processes.Any(MayBeStandby) ? null
         : 0;
 
-    // Whether a standby on another node is ready. If no program leads on Pacemaker's node, each standby gives that as
-    // its reason to wait, but would lead as soon as the resource moved.
-    public bool HasSuccessor => Processes.Any(one =>
+    // Whether the leading process itself has said that it leads. Others on Pacemaker's node name that node too.
+    public bool HasLeaderAnswered =>
+        Processes.Any(static one => one.Process is { Leads: true, NamesLeader: true, IsIdle: false });
+
+    public bool HasSuccessor => Successor is not null;
+
+    // A standby that is ready, on another node than the leader's. If no program leads on Pacemaker's node, each standby
+    // gives that as its reason to wait, but would lead as soon as the resource moved.
+    public NamedProcess? Successor => Processes.FirstOrDefault(one =>
         IsStandby(one) && one.Member.NodeId != Leader.NodeId
         && one.Process.Answer is { } answer && (answer.Reason is null || !ProgramLeads));
 
@@ -46,7 +52,9 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
         [.. processes.Select(one => one with { Process = one.Process with { Leads = Leads(one.Process, leader) } })]);
 
     private static bool Leads(ElectionProcess process, LeaderInfo leader) => process.Member.NodeId == leader.NodeId
-        && (leader.Source == LeaderSource.Election ? process.NamesLeader : process.HasPacemakersTerm);
+        && (leader.Source == LeaderSource.Election
+            ? process is { NamesLeader: true, IsIdle: false }
+            : process.HasPacemakersTerm);
 
     // A candidate that has another source than the leader does not follow it.
     private bool IsStandby(NamedProcess one) =>

@@ -18,6 +18,14 @@ internal static class WaitCommand
             "Wait until this node is quorate and is also the leader of the election NAME. This only watches the "
             + "election, and does not take part in it. If --timeout expires while this node is not the leader, the "
             + "exit code is 1, or 2 if the state is unknown.");
+        Option<string?> standby = new("--standby")
+        {
+            HelpName = "NAME",
+            Description = "Wait until this node's process of the election NAME can stop: this node is quorate, and "
+                + "another node leads or has a standby that is ready. With Pacemaker, this does not check whether the "
+                + "resource can move. If --timeout expires first, the exit code is 1, or 2 if the answer is unknown.",
+        };
+        command.Add(standby);
         Option<bool> quiet = Quiet.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
@@ -25,6 +33,17 @@ internal static class WaitCommand
             bool isQuiet = result.GetValue(quiet);
             bool json = daemon.Json(result);
             await using QuorumMonitor monitor = arguments.Create(result, host.WriteError);
+            if (result.GetValue(standby) is { } name)
+            {
+                CheckStandby(name, arguments.HasLeader(result));
+
+                // --timeout limits the whole wait, and a request that hangs must not use it up.
+                QuorumConnectionOptions options =
+                    arguments.Connection(result) with { RequestTimeout = new QuorumConnectionOptions().RequestTimeout };
+                return await new StandbyWait(name, monitor, options)
+                    .RunAsync(host, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);
+            }
+
             if (arguments.CreateElection(result, host.WriteError) is { } election)
             {
                 return await LeaderWait.RunAsync(
@@ -65,6 +84,20 @@ internal static class WaitCommand
             return ExitCodes.For(last.State);
         });
         return command;
+    }
+
+    private static void CheckStandby(string name, bool hasLeader)
+    {
+        if (hasLeader)
+        {
+            throw new UsageException("--standby and --leader ask different questions. Give only one of them.");
+        }
+
+        if (!LeaderElection.IsName(name))
+        {
+            throw new UsageException(
+                $"--standby: '{name}' is not a valid election name: use 1 to 64 letters, digits, _ and -.");
+        }
     }
 
     private static async Task<QuorumSnapshot> WaitAsync(

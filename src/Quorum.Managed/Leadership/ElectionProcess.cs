@@ -10,6 +10,9 @@ internal sealed record ElectionProcess(
     // It has answered with a notice, as a leader does, and each process on the node that Pacemaker has chosen.
     public bool NamesLeader { get; init; }
 
+    // Its notice only reports Pacemaker's choice, and is not of a term of its own.
+    public bool IsIdle { get; init; }
+
     public bool Leads { get; init; }
 
     public bool HasAnswered => Answer is not null || NamesLeader;

@@ -105,11 +105,12 @@ internal sealed class LeaderQuestion : IDisposable
                     _ = _silent?.Remove(message.Sender);
                     if (_processes?.GetValueOrDefault(message.Sender) is { } sender)
                     {
-                        bool namesLeader = Notice.TryRead(message.Data.Span) is not null;
+                        Notice? notice = Notice.TryRead(message.Data.Span);
                         _processes[message.Sender] = sender with
                         {
-                            Answer = namesLeader ? null : Standing.TryRead(message.Data.Span) ?? sender.Answer,
-                            NamesLeader = namesLeader,
+                            Answer = notice is null ? Standing.TryRead(message.Data.Span) ?? sender.Answer : null,
+                            NamesLeader = notice is not null,
+                            IsIdle = notice is { IsIdle: true },
                         };
                     }
                 }

@@ -52,8 +52,11 @@ internal static class ManPageTexts
         "quorum-wait" => ("wait until this node has quorum",
         [
             ("quorum wait --timeout 5m", "Wait for at most 5 minutes, for example after a reboot."),
+            ("quorum wait --standby billing --timeout 5m && systemctl restart billing",
+                "Restart this node's process of the election billing, but only when another node leads or is ready "
+                + "to."),
             ("quorum wait --leader cron-leader --timeout 2m --quiet && "
-                + "quorum exec --leader backup --lease-duration 15s --timeout 2m -- /usr/local/bin/backup.sh",
+                + "quorum exec --leader backup --timeout 2m -- /usr/local/bin/backup.sh",
                 "In a crontab of each node: run the job on the node where the service quorum-leader@cron-leader leads. "
                 + "The timeout leaves time to replace a leader that has just died. exec keeps two runs from "
                 + "overlapping."),
@@ -62,7 +65,7 @@ internal static class ManPageTexts
         [
             ("quorum exec --restart -- /usr/sbin/my-service",
                 "Run the service while this node is quorate, and start it again when quorum is back."),
-            ("quorum exec --restart --leader billing --lease-duration 15s -- /usr/sbin/my-service",
+            ("quorum exec --restart --leader billing -- /usr/sbin/my-service",
                 "On each of three nodes, without Pacemaker: run the service on one node at a time."),
             ("quorum exec --restart --leader billing --leader-source pacemaker -- /usr/sbin/my-service",
                 "On every node: run the service where Pacemaker runs the leader resource billing."),
