@@ -11,7 +11,7 @@ public sealed class LaneTests
 {
     // With any other setting, a lane only repeats tests in other surroundings.
     private static readonly string[] Ordinary =
-        ["-", "static", "gateway", "libquorum", "mutants", "planted", "musl", "disguised", "alone"];
+        ["-", "static", "gateway", "libquorum", "mutants", "planted", "musl", "disguised", "urgent", "alone"];
 
     private static readonly string Folder = Path.GetFullPath("../../../..", AppContext.BaseDirectory);
 
