@@ -3,7 +3,7 @@
 #
 #   tests/run.sh                   the suite quick
 #   tests/run.sh SUITE|LANE..      for example: tests/run.sh builds ci/leases
-#   tests/run.sh --all             the suites that a release must pass, one after the other, with QUORUM_CHECKS=1
+#   tests/run.sh --all             the suites for a minor or major release, one after the other, with QUORUM_CHECKS=1
 #   tests/run.sh --long ..         makes the random campaigns longer, which takes hours
 #
 # Random input has a fixed seed. --all and --long draw a new one, and QUORUM_SEED=N repeats it.
@@ -19,6 +19,16 @@ cd "$(dirname "$0")/.." || exit
 . tests/runner/lanes.sh
 
 names=() new_seed=$((RANDOM << 15 | RANDOM))
+
+# Chooses a suite, unless git knows that its files are the same as in the release that the tests compare with.
+add_if_changed() { # SUITE PATH..
+    if git diff --quiet "$(sed -n "s/^FORMER = '\(\w*\)'.*/\1/p" tests/runner/harness.py)" -- "${@:2}" 2>/dev/null; then
+        echo "tests: the suite $1 is left out, because its files have not changed since the previous release"
+    else
+        names+=("$1")
+    fi
+}
+
 for argument; do
     case $argument in
     -h | --help)
@@ -26,7 +36,10 @@ for argument; do
         exit
         ;;
     --all)
-        names+=(ci builds mutants faults clusters versions nodes old-nodes containers former)
+        names+=(ci builds mutants faults clusters versions nodes former)
+        add_if_changed old-nodes deploy/{packages.sh,needrestart,pacemaker,tmpfiles.d} '*.service' tests/rigs/nodes
+        add_if_changed containers samples/Container '*Dockerfile' docs/containers.md src/Quorum.Managed.Cli/Exec \
+            tests/rigs/nodes
         export QUORUM_CHECKS=1 QUORUM_SEED=${QUORUM_SEED:-$new_seed}
         ;;
     --long) export QUORUM_LONG=46 QUORUM_SEED=${QUORUM_SEED:-$new_seed} ;;

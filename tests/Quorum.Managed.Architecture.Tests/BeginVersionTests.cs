@@ -29,7 +29,12 @@ public sealed class BeginVersionTests
             git config user.email test@example.com
             git add .
             git commit -m Work
-            echo "{Released} $(git rev-parse HEAD:src)" >deploy/released.txt
+            echo "0.0.1 0" >deploy/released.txt
+            git add .
+            git commit -m Older
+            sed -i "s/^FORMER = .*/FORMER = '$(git rev-parse --short=8 HEAD)'  # 0.0.1, the previous release/" \
+                tests/runner/harness.py
+            echo "{Released} $(git rev-parse HEAD:src)" >>deploy/released.txt
             sed -i 's/(unreleased)/(2000-01-01)/' CHANGELOG.md
             git add .
             git commit -m Record
@@ -73,10 +78,15 @@ public sealed class BeginVersionTests
         Does.StartWith($"## {NextPatch} (unreleased)\n## {Released}"));
 
     [Test]
-    public async Task Tests_compare_with_the_release_and_not_with_a_later_pre_release()
+    public Task Patch_version_leaves_the_compared_release_as_it_is() =>
+        RunAsync($"{Begin}; git diff --exit-code tests/runner/harness.py");
+
+    [Test]
+    public async Task Minor_version_compares_with_the_release_and_not_with_a_later_pre_release()
     {
         string release = (await RunAsync("git rev-parse --short=8 HEAD")).Trim();
-        await RunAsync($"echo '{NextPatch}-rc.1 0' >>deploy/released.txt; git commit -am Candidate; {Begin}");
+        await RunAsync($"echo '{NextPatch}-rc.1 0' >>deploy/released.txt; git commit -am Candidate");
+        await RunAsync($"{Begin} {NextMinor}");
         Assert.That(
             await RunAsync("cat tests/runner/harness.py"), Does.Contain($"\nFORMER = '{release}'  # {Released},"));
     }

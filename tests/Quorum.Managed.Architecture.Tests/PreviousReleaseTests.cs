@@ -14,11 +14,13 @@ public sealed partial class PreviousReleaseTests
 {
     // A line of deploy/released.txt has a version, and the git tree of its folder src. A pre-release does not count.
     [Test]
-    public async Task Harness_names_the_previous_release()
+    public async Task Harness_names_the_last_release_of_the_previous_minor_version()
     {
+        string minor = new Version(Build.Version).ToString(2) + ".";
         string[] previous = File.ReadLines($"{Repository.Root}/deploy/released.txt")
             .Select(static line => line.Split(' '))
-            .Last(static line => line[0] != Build.Version && !line[0].Contains('-', StringComparison.Ordinal));
+            .Last(line => !line[0].StartsWith(minor, StringComparison.Ordinal)
+                && !line[0].Contains('-', StringComparison.Ordinal));
         string commit = Former().Match(PackageFeed.Read("tests/runner/harness.py")).Value;
         string sources = await PackageFeed.RunAsync("git", "-C", Repository.Root, "rev-parse", $"{commit}:src");
         Assert.That(

@@ -59,7 +59,9 @@ public sealed class ReadmeInstallTests
         git config user.email test@example.com
         git add .
         git commit -qm Work
-        echo "{Build.Version} $(git rev-parse HEAD:src)" >deploy/released.txt
+        echo "0.0.1 0" >deploy/released.txt
+        git commit -qam Older
+        echo "{Build.Version} $(git rev-parse HEAD:src)" >>deploy/released.txt
         git commit -qam Record
         deploy/begin-version.sh
         git commit -qam Begin
