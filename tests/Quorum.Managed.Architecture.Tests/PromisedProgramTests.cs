@@ -4,15 +4,15 @@ using Quorum.Managed.TestSupport;
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// The C# that the manual of 0.10.0 shows compiles with the packages of this build. It comes from the git history, so
+/// The C# that the manual of 0.11.1 shows compiles with the packages of this build. It comes from the git history, so
 /// no later change can adapt it. See tests/compatibility/README.md.
 /// </summary>
 [Category(Lane.Rare)]
 [Category(Lane.Former)]
 public sealed partial class PromisedProgramTests
 {
-    // The commit of 0.10.0. It does not move with later releases.
-    private const string Promised = "7d6d0ece";
+    // The commit of 0.11.1. It does not move with later releases.
+    private const string Promised = "edd190ab";
 
     private const string Pages = "tests/Quorum.Managed.Hosting.Tests/Pages";
 
@@ -23,7 +23,7 @@ public sealed partial class PromisedProgramTests
     private static readonly string WorkerPackages = PackageFeed.Reference("Microsoft.Extensions.Hosting", "11.0.0")
         + PackageFeed.Reference("Quorum.Managed.Hosting");
 
-    // Without the repository's own build files, which would replace the packages with the sources of 0.10.0.
+    // Without the repository's own build files, which would replace the packages with the sources of 0.11.1.
     [OneTimeSetUp]
     public async Task CheckOutAndPack()
     {
