@@ -65,11 +65,7 @@ LIMITS = {
 }
 
 # What a release costs more on purpose, and CHANGELOG.md says so: by the previous release, the program and the figure.
-INTENDED: dict[tuple[str, str, str], float] = {
-    # The default is now a duration, which a timer extends.
-    ('7d6d0ece', 'leader', 'allocated KB'): 130,
-    ('7d6d0ece', 'candidate', 'allocated KB'): 130,
-}
+INTENDED: dict[tuple[str, str, str], float] = {}
 
 Figures = dict[str, float]
 

@@ -57,13 +57,14 @@ public sealed class InstallStepsTests
 
     // An editor names the solution after the folder, and dotnet then does not know which file to build.
     [Test]
+    [Category(Lane.Rare)]
     public Task Commands_of_the_Dockerfile_publish_a_project_beside_a_solution() => RunAsync(
         """
         dotnet new console --no-restore -n Billing -o .
         eval "$(sed -n 's/^RUN \(dotnet restore\)/\1/p' "$1/samples/Leader/Dockerfile")"
         dotnet new sln -n billing-service
         eval "$(sed -n 's/^RUN \(dotnet publish.*\) \/app$/\1 app/p' "$1/samples/Leader/Dockerfile")"
-        test -f app/Billing.dll
+        test "$(stat -c %s app/Billing.dll)" -gt "$(stat -c %s obj/Release/*/*/Billing.dll)" # It is precompiled.
         """);
 
     // With a submodule, the options of a user's "dotnet publish" reach these projects, which target .NET Standard.

@@ -1,14 +1,12 @@
-using System.Globalization;
+using System.IO.Compression;
 using System.Reflection.PortableExecutable;
-using System.Runtime.Intrinsics.X86;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Architecture.Tests;
 
 /// <summary>
-/// A program that takes the packages of deploy/pack.sh, with their ReadyToRun code, in each way to publish it. It runs
-/// as in an image without ICU.
+/// A program that takes the packages of deploy/pack.sh, in each way to publish it. It runs as in an image without ICU.
 /// </summary>
 [Parallelizable]
 [Category(Lane.Rare)]
@@ -16,15 +14,12 @@ public sealed class InstalledProgramTests
 {
     private const string Program =
         """
-        using System.Runtime;
         using Quorum.Managed;
 
         TimeSpan limit = TimeSpan.FromMinutes(2);
         QuorumConnectionOptions options = new() { ConnectTimeout = limit, RequestTimeout = limit };
-        long before = JitInfo.GetCompiledMethodCount();
         using QuorumConnection connection = QuorumConnection.Connect(options);
-        bool quorate = connection.GetQuorate();
-        Console.WriteLine($"{quorate} {JitInfo.GetCompiledMethodCount() - before}");
+        Console.WriteLine(connection.GetQuorate());
         if (args.Length == 0)
         {
             return;
@@ -71,27 +66,47 @@ public sealed class InstalledProgramTests
             Path.Combine(Repository.Root, "deploy/pack.sh"), feed, "libraries");
     }
 
-    // The IL alone needs more than 500 methods.
+    // Code for one platform does not load on another, and tools that rewrite assemblies cannot read it.
     [Test]
-    public async Task First_connection_of_a_program_with_the_defaults_compiles_few_methods()
+    public void Packages_hold_only_IL()
     {
-        Assume.That(!X86Base.IsSupported || Avx2.IsSupported, "ReadyToRun code needs x86-64-v3");
-        Assert.That(await ConnectAsync(await PublishAsync("plain")), Is.LessThan(100));
+        string unpacked = Path.Combine(Root, "unpacked");
+        foreach (string package in Directory.GetFiles(Path.Combine(_project, "quorum-packages"), "*.nupkg"))
+        {
+            ZipFile.ExtractToDirectory(package, Path.Combine(unpacked, Path.GetFileName(package)));
+        }
+
+        string[] assemblies = Directory.GetFiles(unpacked, "*.dll", SearchOption.AllDirectories);
+        Assert.That(assemblies, Is.Not.Empty);
+        Assert.That(assemblies.Where(static file => !IsPortable(file)), Is.Empty);
+        Assert.That(Directory.GetDirectories(unpacked, "runtimes", SearchOption.AllDirectories), Is.Empty);
+
+        static bool IsPortable(string file)
+        {
+            using PEReader assembly = new(File.OpenRead(file));
+            return assembly.PEHeaders is { CoffHeader.Machine: Machine.I386, CorHeader: { } header }
+                && header.Flags.HasFlag(CorFlags.ILOnly);
+        }
+    }
+
+    // As after "scp out/* node:".
+    [Test]
+    public async Task Program_connects_if_only_the_top_files_of_its_folder_are_copied()
+    {
+        string copy = Directory.CreateDirectory(Path.Combine(Root, "copy")).FullName;
+        foreach (string file in Directory.GetFiles(await PublishAsync("plain")))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
+
+        await AssertConnectsAsync(copy);
     }
 
     [TestCase("PublishTrimmed")]
     [TestCase("PublishSingleFile")]
     [TestCase("PublishReadyToRun")]
     public async Task Program_connects_however_it_is_published(string property) =>
-        Assert.That(await ConnectAsync(await PublishAsync(property, $"-p:{property}=true")), Is.Positive);
-
-    [Test]
-    public async Task Program_for_Windows_gets_the_IL()
-    {
-        string folder = await PublishAsync("windows", "-r", "win-x64", "-p:UseAppHost=false");
-        using PEReader assembly = new(File.OpenRead(Path.Combine(folder, "Quorum.Managed.dll")));
-        Assert.That(assembly.PEHeaders.CorHeader!.Flags.HasFlag(CorFlags.ILOnly));
-    }
+        await AssertConnectsAsync(await PublishAsync(property, $"-p:{property}=true"));
 
     [Test]
     public async Task Native_program_reports_an_error_leads_and_stops_without_ICU()
@@ -112,14 +127,12 @@ public sealed class InstalledProgramTests
             program.ReadUntilAsync(line => line.Contains(text, StringComparison.Ordinal), Wait.Bound);
     }
 
-    // Returns the number of methods that .NET has compiled for the first answer.
-    private static async Task<int> ConnectAsync(string folder)
+    private static async Task AssertConnectsAsync(string folder)
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess program = Start(folder, simulator);
         CommandResult result = await program.WaitAsync(Wait.Bound);
-        Assert.That(result.Output, Does.StartWith("True "), result.Error);
-        return int.Parse(result.Output.Split(' ')[1], CultureInfo.InvariantCulture);
+        Assert.That(result.Output, Is.EqualTo("True\n"), result.Error);
     }
 
     // tests/run.sh sets that variable, and .NET's thread pool would load ICU to read it.

@@ -10,8 +10,8 @@ internal static class FirstAnswerMeasure
 {
     private static readonly Row[] Rows =
     [
-        new("`Connect` and `GetQuorate`", "installed", "blocking", Goal.RatioAtMost(7)),
-        new("the same, awaited", "installed", "awaited", Goal.RatioAtMost(7)),
+        new("`Connect` and `GetQuorate`, as installed", "installed", "blocking", Goal.None),
+        new("the same, awaited", "installed", "awaited", Goal.None),
         new("`Connect` and `GetQuorate`, with `PublishReadyToRun`", "ready-to-run", "blocking", Goal.RatioAtMost(7)),
         new("`Connect` and `GetQuorate`, with Native AOT", "native-aot", "blocking", Goal.RatioAtMost(0.5)),
         new("a monitor, until it is quorate", "installed", "monitor", Goal.None),
