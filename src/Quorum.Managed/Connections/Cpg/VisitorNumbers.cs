@@ -10,8 +10,8 @@ namespace Quorum.Managed;
 // protocol-docs/cpg.md, "Many joins at once".
 internal static class VisitorNumbers
 {
-    // Above every process id, as the random numbers are.
-    private const uint First = 0xFFFF0000;
+    // Above every process id and every random number, so that visitors can be told from other members.
+    public const uint First = 0xFFFF0000;
 
     // How many visitors of a node can have a join under way. The second number helps if a suspended process has left
     // the group, but still has its connection and so its number.
