@@ -22,17 +22,16 @@ public sealed partial class LeaderElectionSettings
     /// Defaults to <see cref="LeaderSource.Automatic"/>.
     /// </summary>
     /// <remarks>
-    /// With the default and no <see cref="LeaseDuration"/>, this process does not lead while it finds Pacemaker, and
-    /// the log asks you to choose. See also <see cref="LeaderElectionOptions.Source"/>.
+    /// With the default, a candidate that finds Pacemaker at its start fails, and the log asks you to choose. See also
+    /// <see cref="LeaderElectionOptions.Source"/>.
     /// </remarks>
     public LeaderSource Source { get; set; }
 
     /// <summary>
-    /// How long an elected leader remains the leader while it hears nothing from the cluster. Setting any value makes
-    /// the processes elect the leader, even if Pacemaker is running. Set or change it only while all nodes are members
-    /// of the cluster, or two processes can lead at once. Must be greater than zero and at most ten minutes, or
-    /// <see langword="null"/>. Defaults to <see langword="null"/>, which means 15 s and does not select the election.
-    /// On three nodes at default timing, that keeps the leader working when another node dies.
+    /// How long an elected leader remains the leader while it hears nothing from the cluster. Set or change it only
+    /// while all nodes are members of the cluster, or two processes can lead at once. Must be greater than zero and at
+    /// most ten minutes, or <see langword="null"/>. Defaults to <see langword="null"/>, which means 15 s. On three
+    /// nodes at default timing, that keeps the leader working when another node dies.
     /// </summary>
     /// <remarks>
     /// <para>

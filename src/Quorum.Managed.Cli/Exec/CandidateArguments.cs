@@ -9,8 +9,8 @@ internal sealed class CandidateArguments
         "--leader-source",
         "With --leader: who chooses the leader. Use the same value on all nodes. With \"pacemaker\", Pacemaker "
         + "chooses. With \"election\", the exec processes elect the leader. The default is \"automatic\". It "
-        + "means \"election\", except that without --lease-duration, exec does not lead while it finds Pacemaker. It "
-        + "then waits, and asks you to set this option.",
+        + "means \"election\", except that exec ends with 64 if it finds Pacemaker at its start, and does not lead "
+        + "while it finds Pacemaker later.",
         ("automatic", LeaderSource.Automatic),
         ("pacemaker", LeaderSource.Pacemaker),
         ("election", LeaderSource.Election));
@@ -21,8 +21,7 @@ internal sealed class CandidateArguments
         + "Default: 15s, which keeps CMD running when another node dies, on three nodes at default timing. A shorter "
         + "value replaces a dead leader sooner, down to corosync's consensus timeout or 4.4s, whichever is shorter. "
         + "The maximum is 10m. To avoid two leaders, use the same value on all nodes. Set or change it "
-        + "only while all nodes are members of the cluster. This option selects an election instead of Pacemaker, so "
-        + "it cannot be combined with --leader-source pacemaker.",
+        + "only while all nodes are members of the cluster. It cannot be combined with --leader-source pacemaker.",
         TimeSpan.Zero,
         LeaderElectionOptions.MaxLeaseDuration);
 

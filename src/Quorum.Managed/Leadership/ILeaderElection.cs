@@ -94,6 +94,10 @@ public interface ILeaderElection
     /// <see cref="LeaderElectionOptions.ExitDelay"/>, even if you catch this exception.
     /// </exception>
     /// <exception cref="InvalidOperationException">
+    /// <see cref="LeaderElectionOptions.Source"/> is <see cref="LeaderSource.Automatic"/>, and Pacemaker was running
+    /// when this election first asked corosync as a candidate. Later calls throw too.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
     /// <see cref="RunWhileLeaderOptions.Grace"/> is too long for an elected leader. In a real cluster, it must be less
     /// than 2 s, and shorter still if corosync's timeouts are short. The message gives the limit.
     /// </exception>

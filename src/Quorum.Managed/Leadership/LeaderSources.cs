@@ -14,11 +14,11 @@ internal static class LeaderSources
             case LeaderSource.Pacemaker:
                 return new PacemakerSource(name, options, connector, time, new MonitorClock());
             case LeaderSource.Election:
-            case LeaderSource.Automatic when options.LeaseDuration is not null:
                 return new ElectionSource(name, options, connector, time);
             default:
                 PacemakerPresence presence = new(name, options, connector, time);
-                return new AutomaticSource(new ElectionSource(name, options, connector, time, presence), presence);
+                ElectionSource election = new(name, options, connector, time, presence);
+                return new AutomaticSource(name, election, presence);
         }
     }
 

@@ -47,18 +47,43 @@ public sealed class AutomaticSourceTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Candidate_on_the_chosen_node_does_not_lead_and_asks_for_a_source()
+    public async Task Candidate_that_starts_beside_Pacemaker_fails_whatever_its_duration([Values] bool hasDuration)
     {
         await using CpgConnection pacemaker = await JoinAsync(2, Controllers);
         Nodes[1].SetKey(Key, Chosen);
+        LeaderElectionOptions options =
+            OptionsAt(1) with { LeaseDuration = hasDuration ? TimeSpan.FromSeconds(15) : null };
+        _source = LeaderSources.Create(Name, options, ConnectorAt(1), Time);
+
         Lead();
+
+        await AssertIsRefusedAsync();
+        Assert.That(await pacemaker.GetMembersAsync(ElectionGroups.Candidates(Name)), Is.Empty);
+    }
+
+    // A program may catch the exception and try again, until Pacemaker is stopped for an upgrade.
+    [Test]
+    public async Task Candidate_that_was_refused_is_refused_again_when_Pacemaker_has_gone()
+    {
+        await using (CpgConnection pacemaker = await JoinAsync(2, Controllers))
+        {
+            Lead();
+            await AssertIsRefusedAsync();
+            await pacemaker.LeaveAsync();
+        }
+
+        Lead();
+        await AssertIsRefusedAsync();
+    }
+
+    [Test]
+    public async Task Candidate_that_finds_Pacemaker_later_waits_and_asks_for_a_source()
+    {
+        await using CpgConnection pacemaker = await StartPacemakerLaterAsync(2);
         await SaysAsync("Pacemaker runs");
         int connections = Volatile.Read(ref _connections);
         await AssertKeepsWaitingAsync();
-        Assert.That(
-            Failure,
-            Does.Contain("Source to Pacemaker").And.Contain("--leader-source pacemaker")
-                .And.Contain("Source to Election").And.Contain("--leader-source election"));
+        AssertAsksForSource(Failure);
         Assert.That(_connections, Is.EqualTo(connections));
         Assert.That(await pacemaker.GetMembersAsync(ElectionGroups.Candidates(Name)), Is.Empty);
     }
@@ -90,9 +115,8 @@ public sealed class AutomaticSourceTests : SimulatorFixture
     [Test]
     public async Task Candidate_does_not_elect_while_a_partition_can_hide_Pacemaker()
     {
-        await using (await JoinAsync(3, Controllers))
+        await using (await StartPacemakerLaterAsync(3))
         {
-            Lead();
             await SaysAsync("Pacemaker runs");
             Nodes.Cluster.Partition([1, 2], [3]);
             await SaysAsync("missing node");
@@ -107,10 +131,14 @@ public sealed class AutomaticSourceTests : SimulatorFixture
     [Test]
     public async Task Candidate_that_has_seen_a_leader_of_Pacemaker_never_elects([Values] bool pacemakerRuns)
     {
-        await using (pacemakerRuns ? await JoinAsync(2, Controllers) : null)
+        await using (pacemakerRuns ? await StartPacemakerLaterAsync(2) : null)
         await using (await JoinAsync(2, Key))
         {
-            Lead();
+            if (!pacemakerRuns)
+            {
+                Lead();
+            }
+
             await SaysAsync("Pacemaker has chosen a leader");
         }
 
@@ -127,10 +155,10 @@ public sealed class AutomaticSourceTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Lease_duration_selects_the_election_beside_Pacemaker()
+    public async Task Source_election_elects_beside_Pacemaker()
     {
         await using CpgConnection pacemaker = await JoinAsync(2, Controllers);
-        LeaderElectionOptions options = OptionsAt(1) with { LeaseDuration = TimeSpan.FromSeconds(15) };
+        LeaderElectionOptions options = OptionsAt(1) with { Source = LeaderSource.Election };
         _source = LeaderSources.Create(Name, options, ConnectorAt(1), Time);
         Lead();
         await AssertIsElectedAsync();
@@ -157,7 +185,32 @@ public sealed class AutomaticSourceTests : SimulatorFixture
         Assert.That((observer.Leader!.Source, observer.Error), Is.EqualTo((LeaderSource.Pacemaker, (Exception?)null)));
     }
 
+    // One process that follows Pacemaker beside others that still elect can make two leaders.
+    private static void AssertAsksForSource(string? message) => Assert.That(
+        message,
+        Does.Contain("set Source to Election (quorum exec: --leader-source election)")
+            .And.Contain("first stop all candidates that elect, on every node, and then set Source to Pacemaker")
+            .And.Contain("--leader-source pacemaker").And.Contain("two can lead"));
+
     private void Lead() => _leading = _source.LeadAsync(new(0, null, _reports), _stop.Token);
+
+    // The candidate has had a term without Pacemaker, and then asks for the next one.
+    private async Task<CpgConnection> StartPacemakerLaterAsync(uint node)
+    {
+        Lead();
+        await AssertIsElectedAsync();
+        CpgConnection pacemaker = await JoinAsync(node, Controllers);
+        Lead();
+        return pacemaker;
+    }
+
+    private async Task AssertIsRefusedAsync()
+    {
+        await PassUntilAsync(
+            () => _leading.IsCompleted || Failure?.Contains("Source", StringComparison.Ordinal) == true, "the refusal");
+        Assert.That(_leading.Exception?.InnerException, Is.InstanceOf<InvalidOperationException>());
+        AssertAsksForSource(_leading.Exception.InnerException.Message);
+    }
 
     private async Task SaysAsync(string text)
     {

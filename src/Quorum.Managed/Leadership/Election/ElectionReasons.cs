@@ -12,9 +12,10 @@ internal static class ElectionReasons
     public const string LowToken = "an earlier leader had a higher fencing token. The next term gets a higher one";
 
     public const string ChooseSource =
-        "Say in all processes who chooses the leader. To follow a resource ocf:quorum:leader, set Source to Pacemaker "
-        + "(quorum exec: --leader-source pacemaker). To elect beside Pacemaker, set Source to Election (quorum exec: "
-        + "--leader-source election)";
+        "Give all candidates the same Source, or two can lead. If the processes have elected their leader so far, or "
+        + "are to do so, set Source to Election (quorum exec: --leader-source election). To follow a resource "
+        + "ocf:quorum:leader instead, first stop all candidates that elect, on every node, and then set Source to "
+        + "Pacemaker (quorum exec: --leader-source pacemaker)";
 
     public const string PacemakerAppeared = "Pacemaker has started. " + ChooseSource;
 
