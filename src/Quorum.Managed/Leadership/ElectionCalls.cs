@@ -24,14 +24,15 @@ internal sealed class ElectionCalls(string election)
         }
     }
 
-    // failure: null if the call has returned, or was cancelled or disposed.
-    public void End(Exception? failure)
+    // failure: null if the call has returned, or was cancelled or disposed. Returns whether there is a Departure now.
+    public bool End(Exception? failure)
     {
         // Outside of the lock, because the message of a user's exception is user code.
         LeftElectionException? departure = failure is null ? null : new(election, failure);
         lock (_lock)
         {
             _departure = --_running == 0 ? departure : null;
+            return _departure is not null;
         }
     }
 }

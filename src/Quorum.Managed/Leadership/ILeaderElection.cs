@@ -54,7 +54,8 @@ public interface ILeaderElection
     /// <para>
     /// If the last running call of <see cref="RunWhileLeaderAsync"/> has ended with an exception, this process is no
     /// longer a candidate. The error then says so, even while another process leads, and has that exception as its
-    /// <see cref="Exception.InnerException"/>. It remains until you call that method again.
+    /// <see cref="Exception.InnerException"/>. It remains until you call that method again. While this process cannot
+    /// learn who leads, the error is that problem instead.
     /// </para>
     /// <para>
     /// Giving up leadership on purpose is not an error. That includes resigning, letting your work finish, and

@@ -28,7 +28,7 @@ internal sealed class ElectionExplainer(
         _warning ??= durations.TakeWarning(name, lease.NeededDuration);
     }
 
-    // Reports the last step. Called without the lock, because a logger can block. reports: null before a candidacy.
+    // Reports the last step. Called without the lock, because a logger can block. reports: null without a candidacy.
     public void Report(IElectionReports? reports, QuorumException? obstacle)
     {
         reports?.Fails(obstacle ?? lease.Problem);

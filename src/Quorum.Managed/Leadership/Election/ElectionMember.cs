@@ -210,6 +210,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             Moment now = Renew().Now;
             _rule.IsCandidate = false;
+            _candidacy = null;
             _candidateUntil = now;
             if (staysCandidate && term == _term && _rule.IsLeading && now - _termBegan > ShortestSteadyTerm)
             {
