@@ -27,6 +27,10 @@ public static class LeaderServiceCollectionExtensions
     /// <c>[FromKeyedServices("NAME")] ILeaderElection election</c>. If a service lacks that attribute, the host does
     /// not start.
     /// </para>
+    /// <para>
+    /// If a test registers a <c>FakeLeaderElection</c> as <see cref="ILeaderElection"/>, with or without the key, the
+    /// fake takes the place of this election, which then never connects to corosync.
+    /// </para>
     /// </remarks>
     /// <param name="services">The service collection to add the election to.</param>
     /// <param name="name">
@@ -80,6 +84,10 @@ public static class LeaderServiceCollectionExtensions
         return services;
     }
 
+    internal static ILeaderElection FakeOrRealElection(IServiceProvider provider, string name) =>
+        provider.GetRequiredService<RegisteredFakes>().FindElection(name)
+        ?? provider.GetRequiredKeyedService<LeaderElection>(name);
+
     private static OptionsBuilder<LeaderElectionSettings> Add(IServiceCollection services, string name)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -93,8 +101,8 @@ public static class LeaderServiceCollectionExtensions
         if (!services.Any(known => known.ServiceType == typeof(LeaderElection) && Equals(known.ServiceKey, name)))
         {
             services.AddKeyedSingleton(name, static (provider, key) => Create(provider, (string)key!));
-            services.AddKeyedSingleton<ILeaderElection>(
-                name, static (provider, key) => provider.GetRequiredKeyedService<LeaderElection>(key));
+            services.TryAdd(
+                new RegisteredFakes.Own(typeof(ILeaderElection), name, provider => FakeOrRealElection(provider, name)));
             services.TryAdd(new MissingKeys.FirstElection(name));
             services.AddSingleton<IHostedService>(provider => new LeaderElectionService(
                 provider.GetRequiredKeyedService<LeaderElection>(name),
@@ -109,10 +117,14 @@ public static class LeaderServiceCollectionExtensions
     {
         SafeLogger logger = new(provider.GetRequiredService<ILogger<LeaderElection>>());
         SettingsSection.WarnOfUnknownKeys<LeaderElectionSettings>(provider, name, logger);
-        return new LeaderElection(
-            name,
-            provider.GetRequiredService<StartSettings<LeaderElectionSettings>>().Get(name).ToOptions(Report),
-            RegisteredClock.Choose(provider, name, logger));
+        LeaderElectionOptions options =
+            provider.GetRequiredService<StartSettings<LeaderElectionSettings>>().Get(name).ToOptions(Report);
+        if (provider.GetRequiredService<RegisteredFakes>().FindElection(name) is not null)
+        {
+            options = options with { Connection = options.Connection with { Endpoint = RegisteredFakes.Nowhere } };
+        }
+
+        return new LeaderElection(name, options, RegisteredClock.Choose(provider, name, logger));
 
         void Report(Exception error)
         {
@@ -133,6 +145,8 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
     : LifetimeService(services, election)
 {
     private readonly LeaderElection _election = election;
+    private readonly bool _isReplaced =
+        services.GetRequiredService<RegisteredFakes>().FindElection(election.Name) is not null;
 
     public override TimeSpan ExitDelay { get; } =
         services.GetRequiredService<StartSettings<LeaderElectionSettings>>().Get(election.Name).ExitDelay;
@@ -153,7 +167,11 @@ internal sealed class LeaderElectionService(LeaderElection election, SafeLogger 
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        _election.Start();
+        if (!_isReplaced)
+        {
+            _election.Start();
+        }
+
         return Task.CompletedTask;
     }
 

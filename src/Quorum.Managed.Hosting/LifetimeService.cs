@@ -27,6 +27,7 @@ internal abstract class LifetimeService : IHostedLifecycleService
     // The host calls this before it starts any service.
     public virtual Task StartingAsync(CancellationToken cancellationToken)
     {
+        _services.GetRequiredService<ServiceHost>().IsRunning = true;
         _services.GetRequiredService<MissingKeys>().CheckOnce();
         _services.GetRequiredService<UnreadSettings>().WarnOnce();
         return Task.CompletedTask;

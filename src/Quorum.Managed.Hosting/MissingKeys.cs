@@ -84,9 +84,9 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
             .Order(StringComparer.Ordinal),
     ];
 
-    private LeaderElection TakeFirstElection(string name) => ElectionNeedsKey
+    private ILeaderElection TakeFirstElection(string name) => ElectionNeedsKey
         ? throw ElectionWithoutKey()
-        : services.GetRequiredKeyedService<LeaderElection>(name);
+        : LeaderServiceCollectionExtensions.FakeOrRealElection(services, name);
 
     private string[] FindServicesWithoutKey() =>
     [
@@ -141,8 +141,6 @@ internal sealed class MissingKeys(IServiceCollection registered, IServiceProvide
         [.. ParametersOf(registered).Where(static parameter => parameter.ParameterType.IsAssignableTo(typeof(T)))];
 
     // The registration of the election without a key.
-    public sealed class FirstElection(string name) : ServiceDescriptor(
-        typeof(ILeaderElection),
-        provider => provider.GetRequiredService<MissingKeys>().TakeFirstElection(name),
-        ServiceLifetime.Singleton);
+    public sealed class FirstElection(string name) : RegisteredFakes.Own(
+        typeof(ILeaderElection), null, provider => provider.GetRequiredService<MissingKeys>().TakeFirstElection(name));
 }

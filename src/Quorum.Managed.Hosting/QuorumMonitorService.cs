@@ -11,6 +11,7 @@ internal sealed class QuorumMonitorService(
     private readonly QuorumMonitor _monitor = monitor;
     private readonly SafeLogger _logger = new(logger);
     private readonly IgnoredLease _ignoredLease = services.GetRequiredService<IgnoredLease>();
+    private readonly bool _isReplaced = services.GetRequiredService<RegisteredFakes>().ReplacesMonitor(key);
 
     public override TimeSpan ExitDelay { get; } = services.GetStartSettings(key).ExitDelay;
 
@@ -25,9 +26,13 @@ internal sealed class QuorumMonitorService(
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // The program can register a monitor that it has created itself.
-        Action start = _monitor.StartInHost ?? new LoggedMonitor(_monitor, _logger).Start;
-        start();
+        if (!_isReplaced)
+        {
+            // The program can register a monitor that it has created itself.
+            Action start = _monitor.StartInHost ?? new LoggedMonitor(_monitor, _logger).Start;
+            start();
+        }
+
         return Task.CompletedTask;
     }
 

@@ -17,7 +17,8 @@ public static class QuorumServiceCollectionExtensions
     /// </summary>
     /// <remarks>
     /// The monitor starts with the host, or earlier if your code calls a method that waits for quorum. It keeps running
-    /// until all of the host's services have stopped, regardless of the order in which they were registered.
+    /// until all of the host's services have stopped, regardless of the order in which they were registered. If a test
+    /// registers a <c>FakeQuorumMonitor</c> as <see cref="IQuorumMonitor"/>, this monitor never connects to corosync.
     /// </remarks>
     /// <param name="services">The service collection to add the monitor to.</param>
     /// <param name="configure">
@@ -143,14 +144,11 @@ public static class QuorumServiceCollectionExtensions
         if (key is null)
         {
             services.TryAddSingleton(static provider => Create(provider, key: null));
-            services.TryAddSingleton<IQuorumMonitor>(static provider => provider.GetRequiredService<QuorumMonitor>());
             services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, QuorumMonitorService>());
         }
         else if (!services.Any(known => known.ServiceType == typeof(QuorumMonitor) && Equals(known.ServiceKey, key)))
         {
             services.AddKeyedSingleton(key, static (provider, key) => Create(provider, (string)key!));
-            services.TryAddKeyedSingleton<IQuorumMonitor>(
-                key, static (provider, key) => provider.GetRequiredKeyedService<QuorumMonitor>(key));
             services.AddSingleton<IHostedService>(provider => new QuorumMonitorService(
                 provider.GetRequiredKeyedService<QuorumMonitor>(key),
                 provider.GetRequiredService<ILogger<QuorumMonitor>>(),
@@ -158,6 +156,8 @@ public static class QuorumServiceCollectionExtensions
                 key));
         }
 
+        services.TryAdd(new RegisteredFakes.Own(
+            typeof(IQuorumMonitor), key, provider => provider.GetRequiredKeyedService<QuorumMonitor>(key)));
         return services;
     }
 
@@ -167,9 +167,13 @@ public static class QuorumServiceCollectionExtensions
         QuorumMonitorSettings settings = provider.GetStartSettings(key);
         SettingsSection.WarnOfUnknownKeys<QuorumMonitorSettings>(provider, key, logger);
         SettingsSection.WarnOfMergedMonitors(provider, key, settings, logger);
-        QuorumMonitor monitor = new(
-            settings.ToOptions(error => logger.HandlerFailed(error)),
-            RegisteredClock.Choose(provider, settings.Name, logger));
+        QuorumMonitorOptions options = settings.ToOptions(error => logger.HandlerFailed(error));
+        if (provider.GetRequiredService<RegisteredFakes>().ReplacesMonitor(key))
+        {
+            options = options with { Connection = options.Connection with { Endpoint = RegisteredFakes.Nowhere } };
+        }
+
+        QuorumMonitor monitor = new(options, RegisteredClock.Choose(provider, settings.Name, logger));
         monitor.StartInHost = new LoggedMonitor(monitor, logger).Start;
 
         // A host that stops without having started stops none of its services. A wait must not start its monitor then.

@@ -32,7 +32,7 @@ public sealed class ExitReasonTests : HostFixture
         TaskCompletionSource batch = new();
         await using Job job = new(leads, Time, _ => batch.Task);
         using IHost host =
-            Build(builder => WithShutdownClock(builder.Services).AddSingleton<IHostedService>(job.Service));
+            Build(builder => WithHostClock(builder.Services).AddSingleton<IHostedService>(job.Service));
         using CancellationTokenSource shutdownTimeout = new();
         await host.StartAsync();
         await job.BeginAsync();
@@ -67,7 +67,7 @@ public sealed class ExitReasonTests : HostFixture
         await using Job job = new(leads, Time, _ => save.Task);
         job.MayHear.SetResult();
         using IHost host =
-            Build(builder => WithShutdownClock(builder.Services).AddSingleton<IHostedService>(job.Service));
+            Build(builder => WithHostClock(builder.Services).AddSingleton<IHostedService>(job.Service));
         await host.StartAsync();
         await job.BeginAsync();
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();

@@ -49,8 +49,8 @@ public abstract class HostFixture
     }
 
     // The services then measure their least wait for the work on the test's clock.
-    private protected IServiceCollection WithShutdownClock(IServiceCollection services) =>
-        services.AddSingleton(provider => new ServiceHost(provider) { ShutdownClock = Time });
+    private protected IServiceCollection WithHostClock(IServiceCollection services) =>
+        services.AddSingleton(provider => new ServiceHost(provider) { Clock = Time });
 
     // Reads the log on, up to a line. The monitor's changes are logged on the thread pool, so the line may come later.
     private protected async Task LoggedAsync(string line)

@@ -27,7 +27,7 @@ public sealed class PlannedStopTests : HostFixture
     {
         await using FakeLeaderElection election = new("billing", Time);
         using SlowJob job = new(election);
-        using IHost host = Build(builder => WithShutdownClock(builder.Services).AddHostedService(_ => job)
+        using IHost host = Build(builder => WithHostClock(builder.Services).AddHostedService(_ => job)
             .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromMinutes(10)));
         using CancellationTokenSource impatience = new();
         Environment.ExitCode = 0;
