@@ -243,7 +243,7 @@ public sealed class SampleCopyTests
     {
         string output = await PackageFeed.RunAsync(
             "dotnet", "test", Path.Combine(Copies, "TestProject"), "-c", "Release", "--no-build", "-nologo");
-        Assert.That(output, Does.Contain("Passed:     2"));
+        Assert.That(output, Does.Contain("Passed:     3"));
     }
 
     // Below Quorum.Managed a file needs no using of it, and does not compile once the namespace is the user's own.

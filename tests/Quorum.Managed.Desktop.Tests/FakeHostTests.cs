@@ -24,11 +24,10 @@ public sealed class FakeHostTests
         _election = new("billing");
         _builder = Hosts.CreateBuilder();
         _builder.Services
-            .AddQuorumMonitor(static settings => settings.Endpoint = "abstract:unused")
+            .AddQuorumMonitor()
             .AddSingleton<IQuorumMonitor>(_monitor)
-            .AddLeaderElection("billing", static settings => settings.Endpoint = "abstract:unused")
-            .AddSingleton<ILeaderElection>(_election)
-            .AddKeyedSingleton<ILeaderElection>("billing", _election);
+            .AddLeaderElection("billing")
+            .AddSingleton<ILeaderElection>(_election);
     }
 
     [TearDown]
@@ -99,7 +98,9 @@ public sealed class FakeHostTests
     [Test]
     public async Task OpenTelemetry_gets_the_metrics()
     {
+        // Only a real monitor has metrics.
         List<Metric> metrics = [];
+        _builder.Services.AddKeyedQuorumMonitor("real", static settings => settings.Endpoint = "abstract:unused");
         _builder.Services.AddOpenTelemetry()
             .WithMetrics(each => each.AddQuorumInstrumentation().AddInMemoryExporter(metrics))
             .WithTracing(static each => each.AddQuorumInstrumentation());

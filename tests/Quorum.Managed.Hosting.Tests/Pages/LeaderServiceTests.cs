@@ -13,13 +13,13 @@ public sealed class LeaderServiceTests
         using OrderService service = new(election, queue);
         await service.StartAsync(CancellationToken.None);
 
-        election.Lead();
+        election.Lead(TimeSpan.FromSeconds(2));
         Assert.That(() => queue.IsConsumed, Is.True.After(60_000, 10));
 
         election.Follow();
         Assert.That(() => queue.IsConsumed, Is.False.After(60_000, 10));
 
-        election.Lead();
+        election.Lead(TimeSpan.FromSeconds(2));
         Assert.That(() => queue.IsConsumed, Is.True.After(60_000, 10), "it starts again in the next term");
         await service.StopAsync(CancellationToken.None);
     }
