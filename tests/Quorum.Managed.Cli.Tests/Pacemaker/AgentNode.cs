@@ -13,7 +13,7 @@ internal sealed class AgentNode : IDisposable
     public static readonly string[] Tools =
         ["corosync-cmapctl", "corosync-cpgtool", "crm_attribute", "crm_resource", "cibadmin"];
 
-    private static readonly string[] Small = ["cat", "cut", "grep", "mkdir", "mv", "rm", "sed", "sleep", "tr"];
+    private static readonly string[] Small = ["cat", "grep", "mkdir", "mv", "rm", "sed", "sleep", "tr"];
 
     private readonly string[] _shell;
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-agent-").FullName;
@@ -35,6 +35,9 @@ internal sealed class AgentNode : IDisposable
         Write("map/runtime.votequorum.this_node_id", "runtime.votequorum.this_node_id (u32) = 1");
         SetClock(1_800_000_000);
         Install("date", "cat clock");
+        SetUptime(50);
+        // The agent uses cut only to read the boot clock.
+        Install("cut", "cat uptime");
         // The stand-ins always answer, but on a busy machine not always within the 2 s that a stop gives them.
         Install("timeout", """shift; exec "$@" """);
         Install(
@@ -63,7 +66,7 @@ internal sealed class AgentNode : IDisposable
             option=$6; shift 6
             case $1 in
             --query) cat "cib/$option" 2>/dev/null || echo "$4" ;;
-            --update) echo "$2" >"cib/$option" ;;
+            --update) echo "$2" >"cib/$option"; echo "$option" >>updates ;;
             esac
             """);
         Install(
@@ -107,6 +110,9 @@ internal sealed class AgentNode : IDisposable
     /// <summary>How often the agent has asked who acts.</summary>
     public long Asked => File.Exists(InFolder("asked")) ? new FileInfo(InFolder("asked")).Length : 0;
 
+    /// <summary>The entries that the agent has written into the configuration, with a name for each write.</summary>
+    public string[] Updates => File.ReadAllLines(InFolder("updates"));
+
     /// <summary>Where a program of this machine is; null if it is not installed.</summary>
     public static string? Find(string program) =>
         Environment.GetEnvironmentVariable("PATH")!.Split(':').Append("/usr/sbin")
@@ -147,6 +153,23 @@ internal sealed class AgentNode : IDisposable
 
     /// <summary>Sets the wall clock, in seconds since 1970. It stands still.</summary>
     public void SetClock(long seconds) => Write("clock", $"{seconds}\n");
+
+    /// <summary>Sets the boot clock, in seconds. It stands still.</summary>
+    public void SetUptime(long seconds) => Write("uptime", $"{seconds * 100}\n");
+
+    /// <summary>The agent reads the boot clock of this machine.</summary>
+    public void UseRealBootClock()
+    {
+        Uninstall("cut");
+        File.CreateSymbolicLink(InFolder("bin/cut"), Find("cut")!);
+    }
+
+    /// <summary>The node loses power. Only the configuration is left, which all nodes share.</summary>
+    public void LosePower()
+    {
+        LoseKey();
+        File.Delete(State);
+    }
 
     /// <summary>A tool is there and fails.</summary>
     public void Break(string tool)

@@ -142,6 +142,28 @@ public sealed class PacemakerAgentTests
         await NobodyIsFencedAsync(leader);
     }
 
+    // Clusters of virtual machines have allow-migrate=true among the defaults of all resources.
+    [Test]
+    public async Task Leader_that_may_migrate_moves_there_and_back()
+    {
+        string leader = await LeaderAsync();
+        await ApplyAsync("--create", Resource("migrant", meta: "allow-migrate=true"));
+        for (int move = 0; move < 2; move++)
+        {
+            string target = await Cluster.RunAsync("exec", "1", "crm_resource", "-r", "migrant", "--locate", "--quiet")
+                is "node1\n" ? "2" : "1";
+            await Cluster.RunAsync("exec", "1", "crm_resource", "-r", "migrant", "--move", "--node", "node" + target);
+            await Cluster.RunAsync("settle", "1");
+            await Cluster.RunAsync("exec", target, "corosync-cmapctl", "-g", "quorum_managed.leader.migrant");
+            Assert.That((await KeysAsync()).Split('\n'), Has.One.Contain("leader.migrant "));
+        }
+
+        Assert.That(await StatusAsync(), Does.Not.Contain("migrate_"));
+        await Cluster.RunAsync("exec", "1", "crm_resource", "-r", "migrant", "--clear");
+        await ApplyAsync("--delete", "<primitive id='migrant'/>");
+        await NobodyIsFencedAsync(leader);
+    }
+
     [Test]
     public async Task Start_by_hand_of_the_leader_changes_nothing()
     {
