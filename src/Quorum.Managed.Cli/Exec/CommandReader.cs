@@ -50,21 +50,31 @@ internal static class CommandReader
             ["setpriv"] = new("--reuid --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig"),
         }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    public static IEnumerable<ProgramCall> CallsOf(string[] command) => CallsOf(command, string.Join(' ', command), 0);
+    public static IEnumerable<ProgramCall> CallsInScript(string script, int depth = 0)
+    {
+        // No script has a zero, so that can mark where a line is continued.
+        int number = 1;
+        foreach (string line in script.Replace("\\\n", "\0", StringComparison.Ordinal).Split('\n'))
+        {
+            foreach (ProgramCall call in CallsInLine(line.Replace('\0', ' ').Replace('\t', ' '), depth))
+            {
+                yield return call with { Line = number };
+            }
 
-    public static IEnumerable<ProgramCall> CallsInScript(string script) => CallsInScript(script, 0);
+            number += 1 + line.Count('\0');
+        }
+    }
 
     public static bool IsShell(string program) =>
         ReferenceEquals(Wrappers.GetValueOrDefault(Path.GetFileName(program)), Shell);
 
     // A line is also read without the quoted values of its assignments. Otherwise, in TAG="$1" docker run, the value
     // would count as the program.
-    private static IEnumerable<ProgramCall> CallsInScript(string script, int depth, string? outerLine = null) =>
-        from line in script.Replace("\\\n", " ", StringComparison.Ordinal).Replace('\t', ' ').Split('\n')
+    private static IEnumerable<ProgramCall> CallsInLine(string line, int depth) =>
         from reading in new[] { line, WithoutValues(WithoutValues(line, '"'), '\'') }.Distinct(StringComparer.Ordinal)
         from command in (" " + reading).Split(" #")[0].Split([';', '&', '|', '(', ')', '`'])
         let words = command.Split([' ', '"', '\''], StringSplitOptions.RemoveEmptyEntries)
-        from call in CallsOf([.. words.SkipWhile(PrecedesCommand)], outerLine ?? line.Trim(), depth)
+        from call in CallsOf([.. words.SkipWhile(PrecedesCommand)], depth)
         select call;
 
     // Every second part is quoted.
@@ -77,7 +87,7 @@ internal static class CommandReader
     private static bool PrecedesCommand(string word) =>
         word is "if" or "then" or "elif" or "else" or "while" or "until" or "do" or "{" or "!";
 
-    private static IEnumerable<ProgramCall> CallsOf(string[] words, string line, int depth)
+    public static IEnumerable<ProgramCall> CallsOf(string[] words, int depth = 0)
     {
         List<string> wrappers = [];
         Wrapper? wrapper = null;
@@ -92,7 +102,7 @@ internal static class CommandReader
                 {
                     // A shell's -c can stand before other options, as in -ce.
                     string text = string.Join(' ', [IsShell(wrappers[^1]) ? "" : value, .. words[(i + 1)..]]);
-                    return [new(line, words[..i], [.. wrappers], []), .. CallsInScript(text, depth + 1, line)];
+                    return [new(words[..i], [.. wrappers], []), .. CallsInScript(text, depth + 1)];
                 }
 
                 i += wrapper.TakesValue(option) && value is "" ? 1 : 0;
@@ -108,11 +118,11 @@ internal static class CommandReader
             }
             else if (!IsAssignment(word))
             {
-                return [new(line, words, [.. wrappers], words[i..])];
+                return [new(words, [.. wrappers], words[i..])];
             }
         }
 
-        return [new(line, words, [.. wrappers], [])];
+        return [new(words, [.. wrappers], [])];
     }
 
     private static bool IsAssignment(string word) => word.Split('/')[0].Contains('=', StringComparison.Ordinal);
@@ -147,6 +157,6 @@ internal static class CommandReader
     }
 }
 
-// One start of a program. Line: the whole line, for messages. Words: all words of this start. Wrappers: the names of
-// the programs that prepare it, such as nice and sudo. Program: the remaining words, which can be none.
-internal sealed record ProgramCall(string Line, string[] Words, string[] Wrappers, string[] Program);
+// One start of a program. Words: all words of this start. Wrappers: the names of the programs that prepare it, such as
+// nice and sudo. Program: the remaining words, which can be none. Line: the number of its line in a script.
+internal sealed record ProgramCall(string[] Words, string[] Wrappers, string[] Program, int Line = 0);

@@ -12,9 +12,7 @@ public sealed class ExecDockerTests : ExecFixture
     [TestCase("--leader NAME", "", 64, "^quorum: the command seems to run Docker's client.*inside the container")]
     [TestCase("--strict", "", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
     [TestCase("--strict", "0", 64, "Docker's client.*QUORUM_ALLOW_UNSTOPPABLE=1")]
-    [TestCase("--strict", "1", 9, "warning: the command seems to run Docker's client")]
-    [TestCase("", "", 64, @"Docker's client: billing has 'exec \$FOLDER/docker run --rm billing'")]
-    [TestCase("", "1", 9, "warning: the command seems to run Docker's client")]
+    [TestCase("", "", 64, "Docker's client in line 2 of billing")]
     public async Task Script_with_Dockers_client_is_refused_unless_it_is_allowed(
         string options, string allowed, int exitCode, string error)
     {
@@ -27,6 +25,33 @@ public sealed class ExecDockerTests : ExecFixture
         Assert.That(end.ExitCode, Is.EqualTo(exitCode), end.Error);
         Assert.That(end.Error.Split('\n'), Has.Some.Match(error));
         Assert.That(end.Error.Split('\n'), Has.Exactly(1).Contain("Docker"));
+    }
+
+    // cron sends a mail for any output.
+    [Test]
+    public async Task Script_that_is_allowed_runs_in_silence([Values("", "--strict")] string options)
+    {
+        SetConsensus(TimeSpan.FromHours(1));
+        await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
+        await ScriptAsync("billing", "#!/bin/sh\nexec $FOLDER/docker exec db pg_dump\n");
+        await using NodeProcess exec =
+            InShell($"QUORUM_ALLOW_UNSTOPPABLE=1 PATH=$PATH:$FOLDER exec $QUORUM {options} billing");
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.EqualTo(9), end.Error);
+        Assert.That(end.Error, Does.Not.Contain("Docker"));
+    }
+
+    [TestCase("nice cat auth.log")]
+    [TestCase("xargs --arg-file ./auth.log true")]
+    [TestCase("sh -c 'cat $(true) ./auth.log'")]
+    public async Task Data_of_the_command_is_not_searched(string command)
+    {
+        await ScriptAsync("docker", "#!/bin/sh\nexit 9\n");
+        await File.WriteAllTextAsync(Path.Combine(Folder, "auth.log"), "docker run -e KEY=secret billing\n");
+        await using NodeProcess exec = InShell($"cd $FOLDER && PATH=$PATH:$FOLDER exec $QUORUM -- {command}");
+        CommandResult end = await EndAsync(exec);
+        Assert.That(end.ExitCode, Is.Zero, end.Error);
+        Assert.That(end.Error, Does.Not.Contain("Docker"));
     }
 
     // Some scripts lock themselves, so that only one of them runs.
