@@ -21,7 +21,7 @@ public sealed class CorpusTests
         FuzzTarget target = FuzzTargets.Find(name);
         byte[][] inputs = Inputs(name);
         Assert.That(inputs, Is.Not.Empty);
-        target.Run([]); // what is made once
+        target.WarmUp();
         foreach (byte[] input in inputs)
         {
             Assert.That(() => target.Check(input), Throws.Nothing, Convert.ToHexString(input));
@@ -32,7 +32,7 @@ public sealed class CorpusTests
     public void Seed_inputs_throw_nothing(string name)
     {
         FuzzTarget target = FuzzTargets.Find(name);
-        target.Run([]);
+        target.WarmUp();
         Assert.That(target.Seeds(), Is.Not.Empty);
         Assert.That(() => target.Seeds().ToList().ForEach(target.Check), Throws.Nothing);
     }
@@ -43,7 +43,7 @@ public sealed class CorpusTests
     {
         FuzzTarget target = FuzzTargets.Find(name);
         byte[][] inputs = Inputs(name);
-        target.Run([]);
+        target.WarmUp();
         int seed = Rounds.Seed;
         TestContext.Out.WriteLine($"seed {seed}");
         foreach (Random random in (Random[])[new(1), new(seed)])

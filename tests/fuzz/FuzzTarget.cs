@@ -14,6 +14,15 @@ internal sealed record FuzzTarget(
     /// <summary>The most bytes of an input. A fuzzer cuts off what is longer.</summary>
     public const int LargestInput = 1 << 16;
 
+    /// <summary>Makes the target allocate what it keeps for all inputs, so that none is blamed for it.</summary>
+    public void WarmUp()
+    {
+        foreach (byte[] seed in Seeds())
+        {
+            Run(seed);
+        }
+    }
+
     /// <summary>Runs one input, and checks what it allocated.</summary>
     /// <exception cref="InvalidOperationException">It allocated more than the limit.</exception>
     public void Check(byte[] input)

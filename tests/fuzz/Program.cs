@@ -13,6 +13,7 @@ unsafe
 }
 
 FuzzTarget target = FuzzTargets.Find(args[1]);
+target.WarmUp();
 switch (args[0])
 {
     case "fuzz":
