@@ -29,7 +29,7 @@ static async Task ObeyAsync(ReplicatedTable table)
         if (line.Split('=', 2) is [var key, var value])
         {
             bool isSafe = await table.WriteAsync(key, value);
-            Console.WriteLine(isSafe ? "written" : "not known: the ring changed, or has no majority");
+            Console.WriteLine(isSafe ? "written" : "not known: the members changed, or are no majority");
         }
         else
         {

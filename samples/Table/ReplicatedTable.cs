@@ -23,7 +23,7 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
     private const int PartSize = 300_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Guid, (TaskCompletionSource<bool> Done, int Heard)> _own = [];
+    private readonly Dictionary<Guid, OwnWrite> _own = [];
     private readonly Dictionary<Guid, Pipe> _incoming = [];
     private readonly List<Message> _since = [];
     private ImmutableDictionary<string, string> _rows = ImmutableDictionary<string, string>.Empty;
@@ -34,6 +34,7 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
     private (ulong Ring, long Writes) _versionBefore;
     private RingId _ring;
     private bool _hasMajority;
+    private int _nodesWithMembers;
 
     // The members since a process last joined. This distinguishes the tables of that event from older ones.
     private string _exchange = "";
@@ -43,20 +44,20 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
     // Returns true if no partition can undo the write. Returns false if that is not known: then read the table, and
     // write again.
     //
-    // When a node is cut off, its last two messages may have reached no other node. So a write is safe once two more
-    // messages of this process have come back after it in the same ring.
+    // A message that has come back to this process need not have reached the others. So each member confirms a write,
+    // and the write is safe once members on the majority of the nodes have done so in the same ring.
     public async Task<bool> WriteAsync(string key, string value)
     {
         Message write = new() { Id = Guid.NewGuid(), Key = key, Value = value };
         TaskCompletionSource<bool> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            if (!_hasMajority)
+            if (!_hasMajority || _nodesWithMembers <= nodes / 2)
             {
                 return false;
             }
 
-            _own.Add(write.Id, (done, 0));
+            _own.Add(write.Id, new(done, []));
         }
 
         await SendAsync(write);
@@ -106,6 +107,16 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
     {
         lock (_lock)
         {
+            if (notification is CpgGroupChanged members)
+            {
+                _nodesWithMembers = members.Members.DistinctBy(one => one.NodeId).Count();
+                if (members.Left.Count > 0)
+                {
+                    // Their confirmations may never come.
+                    ForgetOwnWrites();
+                }
+            }
+
             switch (notification)
             {
                 case CpgGroupChanged { Joined.Count: > 0 } change:
@@ -129,9 +140,9 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
 
     private void ForgetOwnWrites()
     {
-        foreach ((TaskCompletionSource<bool> done, _) in _own.Values)
+        foreach (OwnWrite own in _own.Values)
         {
-            done.TrySetResult(false);
+            own.Done.TrySetResult(false);
         }
 
         _own.Clear();
@@ -143,25 +154,20 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
         {
             _since.Add(message);
             Apply(message);
-        }
-        else if (message.Part is not null && message.Exchange == _exchange)
-        {
-            ReadPart(message);
-        }
-
-        if (sender != group.Self || !_own.TryGetValue(message.Id, out (TaskCompletionSource<bool> Done, int Heard) own))
-        {
-            return [];
-        }
-
-        _own[message.Id] = (own.Done, own.Heard + 1);
-        if (own.Heard < 2)
-        {
             return [new Message { Id = message.Id }];
         }
 
-        _own.Remove(message.Id);
-        own.Done.SetResult(true);
+        if (message.Part is not null && message.Exchange == _exchange)
+        {
+            ReadPart(message);
+        }
+        else if (message.Key is null && _own.TryGetValue(message.Id, out OwnWrite? own)
+            && own.Nodes.Add(sender.NodeId) && own.Nodes.Count > nodes / 2)
+        {
+            _own.Remove(message.Id);
+            own.Done.SetResult(true);
+        }
+
         return [];
     }
 
@@ -224,7 +230,10 @@ internal sealed class ReplicatedTable(CpgConnection group, int nodes)
 
     private Task SendAsync(Message message) => group.SendAsync(JsonSerializer.SerializeToUtf8Bytes(message)).AsTask();
 
-    // A write, a part of a table, or neither.
+    // A write of this process, and the nodes that have confirmed it.
+    private sealed record OwnWrite(TaskCompletionSource<bool> Done, HashSet<NodeId> Nodes);
+
+    // A write, a part of a table, or with neither, the confirmation of the write with this id.
     internal sealed record Message
     {
         public Guid Id { get; init; }

@@ -31,6 +31,20 @@ public sealed class TableSampleTests : CorosyncFixture
         Assert.That(copy == table, "The copy differs.");
     }
 
+    // Its own messages still come back, and its ring still has all nodes.
+    [Test]
+    public async Task Write_counts_only_if_processes_on_most_nodes_confirm_it()
+    {
+        CorosyncCluster cluster = await SharedClusters.GetAsync(new() { Nodes = 3 });
+        await using NodeProcess first = Start(cluster, 1);
+        await using (Start(cluster, 2))
+        {
+            await AskUntilAsync(first, "a=1", static answer => answer == "written");
+        }
+
+        await AskUntilAsync(first, "a=2", static answer => answer.StartsWith("not known", StringComparison.Ordinal));
+    }
+
     // Its table would be old from then on.
     [Test]
     public async Task Program_ends_with_the_reason_when_corosync_ends()
