@@ -26,6 +26,10 @@ internal sealed partial class Checker
                 last.IsOverdue = true;
             }
         }
+        else if (error is MissingSourceException)
+        {
+            Require(job.Leads && StartsBesidePacemaker(process), $"a call of {process} is refused: {error.Message}");
+        }
         else
         {
             Require(error is null, $"a call of {process} fails: {error}");
@@ -33,7 +37,6 @@ internal sealed partial class Checker
         }
 
         last?.HasCallEnded = true;
-        job.LastCallHasThrown = error is not null;
     }
 
     // How a call without a host may end.

@@ -15,7 +15,8 @@ internal sealed partial class Checker
         const int BySigterm = 143;
         Require(exec.Command is null, $"{exec} ends before its command");
         Require(
-            exec.IsTerminated ? code is 0 or ExecProcess.LostCode or BySigterm
+            code == RefusedCode ? StartsBesidePacemaker(exec)
+                : exec.IsTerminated ? code is 0 or ExecProcess.LostCode or BySigterm
                 : code == ExecProcess.LostCode && exec is { Options.Restart: false, Ended.Run.IsLost: true },
             $"{exec} ends with {code}");
     }

@@ -3,6 +3,9 @@ namespace Quorum.Managed.Simulation.Tests;
 // The promises of processes in a cluster with Pacemaker: docs/pacemaker.md.
 internal sealed partial class Checker
 {
+    // Of exec and of a host, if a candidate with the default source starts beside Pacemaker.
+    private const int RefusedCode = 64;
+
     // An election looks for Pacemaker this often.
     private static readonly TimeSpan TimeToNotice = TimeSpan.FromSeconds(5);
 
@@ -28,6 +31,11 @@ internal sealed partial class Checker
     // Since then it could also connect.
     private static Moment? ServedSince(UserProcess process) =>
         HeardSince(process) is { } heard ? Moment.Later(heard, process.WellSince) : null;
+
+    // Only such a candidate may fail. One that has joined the election waits until Pacemaker has gone.
+    private static bool StartsBesidePacemaker(UserProcess process) =>
+        process is { ElectionOptions.Source: LeaderSource.Automatic, ElectionClient.Joins: 0 }
+        && process.World.Pacemaker.HasStarted;
 
     private static void CheckCandidate(Client client) => Require(
         client.Process.AlwaysElects || (client.HasFoundNoPacemaker && !client.Process.FollowsPacemaker),

@@ -18,18 +18,17 @@ internal sealed partial class Checker
                 || process.Sessions.Exists(static one =>
                     one is CpgSession && WithDrift(Now - one.MadeAt) >= JoinTimeout),
             $"{process} complains of a join that has only just begun");
+        Require(
+            !Says(error, "Source to Election") || process.ElectionClient.HasFoundNoPacemaker,
+            $"{process} has started beside Pacemaker, and waits instead of failing");
     }
 
     // A program that reads an election's error finds the one of which it was told. The news takes a thread of the pool.
-    // If its last call has thrown, it finds instead that it has left the election.
     private static void CheckError(UserProcess process)
     {
         Exception? told = process.Error;
         process.ReadError = process.Election!.Error is { } error and not NotLeadingException ? error : null;
-        bool hasLeft = process.ReadError is LeftElectionException
-            && process.Jobs.Exists(static job => job is { Leads: true, LastCallHasThrown: true })
-            && !process.Jobs.Exists(static job => job is { Leads: true, Call: not null });
-        bool isShown = told is null || told != process.Error || Says(process.ReadError, told.Message) || hasLeft;
+        bool isShown = told is null || told != process.Error || Says(process.ReadError, told.Message);
         process.ErrorDiffersSince = isShown ? null : process.ErrorDiffersSince ?? Now;
         Require(
             process.ErrorDiffersSince is not { } since || !HadTime(process.WellSince, since, Now)

@@ -142,7 +142,11 @@ internal sealed partial class Checker
         Moment? stopsWaiting = process.StoppingSince + HostedProcess.ShutdownTimeout - Slack;
         bool mayFail = process.World.HasHadBursts
             || process.Jobs.Exists(job => job.Last is { EndedAt: null } || job.Last?.EndedAt > stopsWaiting);
-        Require(mustFail ? code == 1 : code == 0 || mayFail, $"{process} ends with {code}");
+        Require(
+            process.IsRefused ? code == RefusedCode || (mustFail && code == 1)
+                : mustFail ? code == 1
+                : code == 0 || mayFail,
+            $"{process} ends with {code}");
         Require(
             path.ForcedAt is not { } forced || path.Trouble == ExitTrouble.NoThreads || process.AwakeSince > forced
                 || (path.HasHandled && (path.HasReason || Now - forced < Slack / 100)),

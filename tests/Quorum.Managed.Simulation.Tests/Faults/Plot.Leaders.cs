@@ -46,6 +46,36 @@ internal sealed partial class Plot
         await Scheduler.Sleep(time);
     }
 
+    // A candidate with a short duration joins while all nodes are members. The leader sees it join, and is cut off
+    // before the two have heard each other. The other candidates are suspended, or they would name the long duration.
+    private async Task SilentNewcomerAsync()
+    {
+        Node node = world.Checker.Leader?.Node ?? Victim();
+        Node other = Chance.Of([.. Cluster.Nodes.Where(one => one != node)]);
+        TimeSpan time = Timing.Exclusion + world.Setup.LongestDuration;
+        foreach (Node bystander in Cluster.Nodes.Where(one => one != node && one != other))
+        {
+            faults.Pause(bystander, time);
+        }
+
+        world.ShortDurationOn = other;
+        faults.Apply(Fault.Kill, other, Glance);
+        Moment limit = Scheduler.Now + (Glance * 30);
+        while (await NextAsync(Occasion.CandidateJoins, atOnce: true) != other && Scheduler.Now < limit)
+        {
+            // The new process starts within 2 s.
+        }
+
+        world.ShortDurationOn = null;
+        await NextAsync(Occasion.LeaderSpeaks, atOnce: true);
+        faults.Apply(Chance.Of(Fault.CutOff, Fault.DaemonStalls, Fault.DaemonStalls), node, time);
+        await CalmAsync();
+
+        // Later scenes expect the durations of the seed.
+        world.Processes.FindAll(process => process.Node == other).ForEach(static process => process.Terminate());
+        await Scheduler.Sleep(Glance);
+    }
+
     // The leader is excluded, and is heard again while it still has its long lease. About then one of the candidates
     // that wait for the end of that lease goes.
     private async Task ComebackAsync()

@@ -25,7 +25,7 @@ internal sealed partial class Plot
     }
 
     // The lead is free, but a process with another LeaderSource has it from Pacemaker. A candidate with the default
-    // source and no LeaseDuration would never elect again.
+    // source would never elect again.
     private async Task MixedSourcesAsync()
     {
         faults.LeadForPacemaker(Victim(), Glance * 40);

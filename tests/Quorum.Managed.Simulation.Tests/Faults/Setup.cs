@@ -52,7 +52,8 @@ internal sealed class Setup
 
         TimeSpan pairs = new(Math.Min(Shortest.Retransmit.Ticks * 3 / 2, Shortest.Consensus.Ticks / 3));
         ShortestPairInterval = HasElection && pairs > BoundedPairInterval ? BoundedPairInterval : pairs;
-        Sources = PacemakerStart is null ? [LeaderSource.Automatic, LeaderSource.Election]
+        Sources = PacemakerStart is null
+            ? [Chance.Of(LeaderSource.Automatic, LeaderSource.Election), LeaderSource.Election]
             : PacemakerStart == TimeSpan.Zero && Chance.OneIn(2) ? [LeaderSource.Pacemaker]
             : [LeaderSource.Automatic, LeaderSource.Pacemaker];
         HasExec = lack == Lack.None && Chance.OneIn(6);
@@ -70,8 +71,8 @@ internal sealed class Setup
 
     public static QuorumMonitorOptions DefaultMonitor { get; } = new();
 
-    // So short that a leader has only its monitor's lease. It also stands for the default before version 0.11.
-    private static TimeSpan NoDuration => TimeSpan.FromMilliseconds(1);
+    // So short that a leader has only its monitor's lease.
+    public static TimeSpan NoDuration => TimeSpan.FromMilliseconds(1);
 
     // What SUSE's cluster stack sets.
     private static Timing Suse => new(TimeSpan.FromSeconds(5), Retransmits: 10);

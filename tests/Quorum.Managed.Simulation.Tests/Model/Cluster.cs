@@ -167,6 +167,7 @@ internal enum Occasion
     MonitorConnects,
     MessageSent,
     JoinAsked,
+    CandidateJoins,
     KeyIsMissed,
     StatisticIsRead,
     WorkBegins,

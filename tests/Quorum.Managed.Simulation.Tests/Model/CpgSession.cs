@@ -218,6 +218,7 @@ internal sealed class CpgSession(Client client, Daemon daemon) : Session(client,
         if (request.Group == UserProcess.Candidates)
         {
             (Client.TokenHeard, Client.Joins, Client.Candidate) = (0, Client.Joins + 1, this);
+            Daemon.Node.Cluster.Note(Occasion.CandidateJoins, Daemon.Node);
         }
 
         Client.Process.ConnectedAt = IsOfLease ? Scheduler.Now : Client.Process.ConnectedAt;

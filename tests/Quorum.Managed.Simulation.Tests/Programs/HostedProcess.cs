@@ -97,7 +97,8 @@ internal sealed class HostedProcess(World world, Node node, int number)
         Exception? error = thrown ?? job.LoggedError;
         Checker.Require(thrown is not TimeoutException, $"overdue work makes the host of {this} throw");
         Checker.Require(thrown is not null || error is null || StoppingSince is not null, $"{this} does not stop");
-        HasFailed |= error is not null;
+        IsRefused |= error is MissingSourceException;
+        HasFailed |= error is not (null or MissingSourceException);
         World.Checker.CallEnded(job, hasFinished: call.IsCompletedSuccessfully && StoppingSince is null, error);
         Stop();
     }

@@ -106,8 +106,6 @@ internal sealed class Job
 
     public Moment CallEndedAt { get; set; }
 
-    public bool LastCallHasThrown { get; set; }
-
     // The first error that its background service has logged.
     public Exception? LoggedError { get; set; }
 

@@ -54,7 +54,7 @@ internal abstract class UserProcess : SimulatedProcess
         {
             Source = setup.Sources.Length == 0 ? LeaderSource.Automatic : Chance.Of(setup.Sources),
             Connection = new() { SharedMemoryDirectory = ElectionClient.Directory },
-            LeaseDuration = Chance.Of(setup.Durations),
+            LeaseDuration = world.ShortDurationOn == node ? Setup.NoDuration : Chance.Of(setup.Durations),
             Value = $"process {number}",
             UnobservedError = error => Checker.Unobserved(this, error),
         };
@@ -73,7 +73,7 @@ internal abstract class UserProcess : SimulatedProcess
     public TimeSpan LeaseDuration =>
         ElectionOptions is null || FollowsPacemaker ? TimeSpan.Zero : Setup.EffectOf(ElectionOptions.LeaseDuration);
 
-    public bool AlwaysElects => ElectionOptions is { Source: LeaderSource.Election } or { LeaseDuration: not null };
+    public bool AlwaysElects => ElectionOptions is { Source: LeaderSource.Election };
 
     public bool FollowsPacemaker => ElectionOptions is { Source: LeaderSource.Pacemaker };
 
@@ -94,6 +94,9 @@ internal abstract class UserProcess : SimulatedProcess
 
     // Whether one of its background services has failed.
     public bool HasFailed { get; protected set; }
+
+    // Whether one of them has failed for lack of a Source.
+    public bool IsRefused { get; protected set; }
 
     public List<Session> Sessions { get; } = [];
 

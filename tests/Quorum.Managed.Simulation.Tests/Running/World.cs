@@ -60,6 +60,9 @@ internal sealed class World
     // Whether all work of leaders returns at its next step.
     public bool WorkIsDone { get; set; }
 
+    // A process that starts on this node gets the shortest lease duration.
+    public Node? ShortDurationOn { get; set; }
+
     // Whether any work runs that has not been told to stop.
     public bool IsWorking => Processes.Exists(static process => process.IsWorking);
 
