@@ -7,8 +7,7 @@ quorum exec --leader of the previous release runs on node 1 of a real cluster, a
 append to one file, so the order of its lines shows an overlap without any clock. A folder in place of a commit is a
 checkout that has been built.
 
-The releases first have their default lease durations, and meet before each fault. Then both have the duration that the
-changelog's upgrade step sets, and each also starts while the other's leader is cut off.
+Both releases have their default settings. Each also starts while the other's leader is cut off.
 
 Exit codes: 0 the releases share the election, 1 they do not, 2 it could not run, 3 the git history lacks a commit.
 """
@@ -70,7 +69,6 @@ class Candidate:
         self.release, self.node, self.journal = release, node, journal
         folder = shutil.copytree(output(checkout, 'Cli'), journal.path.with_name(release))
         self.quorum = [f'{ROOT}/tests/cluster', 'exec', str(node), 'nice', '-n', '-15', f'{folder}/quorum']
-        self.options: list[str] = []
         self.start()
 
     def stop(self) -> None:
@@ -79,7 +77,7 @@ class Candidate:
 
     def start(self) -> None:
         self.process = subprocess.Popen(
-            [*self.quorum, 'exec', '--restart', '--leader', ELECTION, '--stop-grace', '3s', *self.options, '--',
+            [*self.quorum, 'exec', '--restart', '--leader', ELECTION, '--stop-grace', '3s', '--',
              'sh', '-c', COMMAND, self.release, str(self.journal.path)], stdin=subprocess.DEVNULL)
 
     def ask_for_leader(self) -> int | None:
@@ -126,18 +124,9 @@ def main() -> None:
         former = Candidate('former', 1, checkouts[0], journal)
         journal.wait_for_work(former.release)
         today = Candidate('today', 2, checkouts[1], journal)
-        for fault in 'SIGTERM', 'SIGKILL', 'cut':
+        for fault in 'SIGTERM', 'SIGKILL', 'cut', 'start during a cut':
             hand_over(fault, former, today, journal)
             hand_over(fault, today, former, journal)
-
-        # The upgrade step. The leader restarts last.
-        former.options = today.options = ['--lease-duration', '15s']
-        today.stop()
-        today.start()
-        hand_over('SIGTERM', former, today, journal)
-        hand_over('start during a cut', today, former, journal)
-        hand_over('start during a cut', former, today, journal)
-        hand_over('SIGTERM', today, former, journal)
         journal.wait_for_work(former.release)
 
 

@@ -35,9 +35,9 @@ internal interface ILeaderTerm
     // Pacemaker or Election.
     LeaderSource Source { get; }
 
-    // The fencing token. It is below 2^63, and higher than in the terms before, except with a resource agent older
-    // than version 0.11, and except for the rare cases in docs/design.md, "Leaders". Both sources begin at the
-    // milliseconds since 1970, or above the highest token known, so that a cluster can go from one to the other.
+    // The fencing token. It is below 2^63, and higher than in the terms before, except for a key of Pacemaker
+    // without uptime, and for the rare cases in docs/design.md, "Leaders". Both sources begin at the milliseconds since
+    // 1970, or above the highest token known, so that a cluster can go from one to the other.
     ulong Token { get; }
 
     // The token by which observers know this term.

@@ -67,7 +67,7 @@ internal sealed class SharedTerms(string election, ILeaderSource source, IElecti
     //
     // A write of an earlier term can be refused late, because the store has seen the current term's token. So the
     // current term ends only if it is the refused one, or if its token is below highestSeen too. A late refusal that
-    // names the current term's token does not raise the limit, because an old agent gives that token again.
+    // names the current term's token does not raise the limit, because a key without uptime gives it again.
     public void Refuse(SharedTerm refused, ulong highestSeen)
     {
         ulong limit = _last is { } own && own != refused && own.Term.Token == highestSeen ? 0 : highestSeen;

@@ -248,8 +248,7 @@ internal sealed class ElectionMember : IAsyncDisposable
         {
             await RenewalThread.Enter(MonitorClock.IsReal(_time));
             Task watching = _pacemaker?.WatchAsync(_group, _stop.Token) ?? Task.CompletedTask;
-            Task reading = new ElectionReader(_group, _time, Read, ExtendTerm)
-                .RunAsync(_durations.Own > TimeSpan.Zero ? Tick : Timeout.InfiniteTimeSpan, _stop.Token);
+            Task reading = new ElectionReader(_group, _time, Read, ExtendTerm).RunAsync(Tick, _stop.Token);
             Task sending = SendLoopAsync(_stop.Token);
             Task first = await Task.WhenAny(reading, sending).ConfigureAwait(false);
 

@@ -18,8 +18,8 @@ internal enum ElectionMessageKind : byte
     Lead = 3,
 }
 
-// A message to the group of an election: 32 bytes, or 48 if the sender has set a lease duration. Numbers are
-// little-endian.
+// A message to the group of an election: 48 bytes. One that ends after 32 bytes has a lease duration of zero. Numbers
+// are little-endian.
 //
 // A deployment mixes versions of the program. A later version may add bytes at the end. If it changes what is here, it
 // takes another version number: older members then see a sender that may lead, and wait for it.
@@ -78,6 +78,6 @@ internal readonly record struct ElectionMessage(
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), HighestToken);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(32), Duration.Ticks);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(40), LedRing);
-        return Duration == TimeSpan.Zero ? bytes[..Size] : bytes;
+        return bytes;
     }
 }

@@ -36,7 +36,9 @@ internal static class ElectionReasons
         + durations.Shorter switch
         {
             (var node, null) =>
-                $"The {Option} did not apply, because a candidate on node {node} has not answered. Check that process",
+                $"The {Option} did not apply, because a candidate on node {node} has not answered. Check that "
+                + "process. If it has ended, corosync lists it until that node's corosync restarts. Plan that as "
+                + "maintenance: see \"A candidate does not answer\" in docs/troubleshooting.md",
             (var node, { } other) =>
                 $"A candidate on node {node} limited the lease to {TextOf(other)}. "
                 + $"Give all candidates the same {Option}",
@@ -75,6 +77,5 @@ internal static class ElectionReasons
     private static string TextOf(NeededDuration needed) =>
         TextOf(needed.Advised) + (needed.HasDevice ? " plus the time that the quorum device takes to vote" : "");
 
-    private static string TextOf(TimeSpan duration) =>
-        duration == TimeSpan.Zero ? "at most 4.4 s (the default before version 0.11)" : Durations.Format(duration);
+    private static string TextOf(TimeSpan duration) => Durations.Format(duration);
 }

@@ -24,12 +24,17 @@ internal readonly record struct CandidateId(NodeId Node, uint Process)
 //     longer than Hold. Its claim counts only if no such message, and no other claim, was ordered between that moment
 //     and the claim. So every message that could still hold another leader was sent more than Hold before.
 //
+// A message that came back need not have reached the other nodes (protocol-docs/cpg.md, "What a returned message
+// proves"). Neither point needs that: a node that lacks a message reads no later one until its ring ends, and a term
+// begins only with messages and a lease of the present ring.
+//
 // A lease duration makes both last longer (Extend), and makes candidates wait as much longer for both.
 //
 // A token is the clock's reading of its claim, and each later message of the same process has a later one. The last two
 // messages of a node that is cut off can have reached nobody else. So a term begins only when enough of them came back:
 // then whoever leads next has read one, and its token is higher, even if it was suspended meanwhile or has another
-// clock.
+// clock. That fails if the next leader's whole side has lost these messages. Its token then comes from its own reading
+// of the shared clock: docs/design.md, "Leaders".
 //
 // End is never further away than MaxRemaining. When a process has ended, corosync reports that, and the next leader
 // only has to wait that long for writes that are still under way. corosync reports nothing about a process that is
@@ -160,7 +165,7 @@ internal sealed class ElectionRule(ElectionClock clock, LeaseDurations durations
         _returned = 0;
 
         // The change can have lost the message that told the others this process's duration, or that it does not lead.
-        _mustSend |= durations.Longest > TimeSpan.Zero;
+        _mustSend = true;
     }
 
     public void GroupChanged(CpgGroupChanged change, CpgMember self, Moment now)

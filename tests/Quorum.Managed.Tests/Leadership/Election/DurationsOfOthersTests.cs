@@ -21,7 +21,7 @@ public sealed class DurationsOfOthersTests
         _durations.RingChanged(LeaseScene.All, isFirst: true);
     }
 
-    // It may wait only for the default.
+    // It may have a shorter duration, and wait only for that.
     [Test]
     public void Candidate_that_has_said_nothing_limits_the_lease_whatever_the_others_have_said(
         [Values(10, 15, 60)] int seconds, [Values] bool isSecondSilent)

@@ -137,18 +137,19 @@ public sealed class ElectedTermTests : SimulatorFixture
     }
 
     [Test]
-    public async Task Candidate_of_an_older_version_is_logged_with_its_node_and_both_values()
+    public async Task Candidate_with_another_duration_is_logged_with_its_node_and_both_values()
     {
         ConcurrentQueue<string> warnings = [];
         await using LeaderElection election = Create(1, Duration);
         election.Status.Warned += warnings.Enqueue;
         SharedTerm term = await LeadAsync(election);
 
-        await using CpgConnection older = await JoinAsync(2, ElectionGroups.Candidates(Name));
-        await older.SendAsync(new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0).ToBytes());
+        await using CpgConnection other = await JoinAsync(2, ElectionGroups.Candidates(Name));
+        await other.SendAsync(
+            new ElectionMessage(ElectionMessageKind.Idle, 1, 1, 0, TimeSpan.FromSeconds(4)).ToBytes());
         await Wait.UntilAsync(() => !warnings.IsEmpty, "the warning");
         term.LeaveAndEndIfLast();
-        Assert.That(warnings.Single(), Does.Contain("node 2 has at most 4.4 s").And.Contain("600 s"));
+        Assert.That(warnings.Single(), Does.Contain("node 2 has 4 s").And.Contain("600 s"));
     }
 
     [Test]

@@ -8,16 +8,6 @@ public sealed class ElectionFormatTests
     [Test]
     public void Message_has_the_bytes_that_other_versions_expect()
     {
-        ElectionMessage claim = new(ElectionMessageKind.Claim, 7, 0x102, 0x304);
-
-        Assert.That(claim.ToBytes(), Is.EqualTo(Bytes(Claim)));
-        Assert.That(ElectionMessage.Read(Bytes(Claim)), Is.EqualTo(claim));
-        Assert.That(ElectionMessage.Read(Bytes(Claim + "FFFF")), Is.EqualTo(claim));
-    }
-
-    [Test]
-    public void Lease_duration_follows_the_bytes_that_older_versions_read()
-    {
         const string Added = "80D1F00800000000 0D00000000000000";
         ElectionMessage claim = new(ElectionMessageKind.Claim, 7, 0x102, 0x304, TimeSpan.FromSeconds(15), 13);
 
@@ -25,6 +15,7 @@ public sealed class ElectionFormatTests
         Assert.That(ElectionMessage.Read(Bytes(Claim + Added + "FFFF")), Is.EqualTo(claim));
     }
 
+    [TestCase("", 0)]
     [TestCase("FFFFFFFFFFFFFFFF", 0)]
     [TestCase("FFFFFFFFFFFFFF7F", 10)]
     public void Lease_duration_of_a_stranger_stays_within_the_range(string hex, int minutes) => Assert.That(

@@ -2,7 +2,7 @@ using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed.Tests;
 
-// One candidate with a lease duration, beside others that agree or not. Times are in seconds. A default lease lasts 4.
+// One candidate with a lease duration, beside others that agree or not. Times are in seconds. A short lease lasts 4.
 public sealed class LeaseDurationTests
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(4);
@@ -17,13 +17,12 @@ public sealed class LeaseDurationTests
     private QuorumLease _lease;
     private Moment _now;
 
-    [TestCase(0, 0, 4)]
     [TestCase(1, 1, 4)]
     [TestCase(15, 15, 15)]
     [TestCase(600, 600, 600)]
     [TestCase(15, 30, 15)]
     [TestCase(30, 15, 15)]
-    [TestCase(15, 0, 4, Description = "a candidate that names no duration")]
+    [TestCase(15, 1, 4)]
     [TestCase(15, null, 4, Description = "a candidate that has not answered")]
     public void Leader_that_hears_nothing_leads_for_the_shortest_duration(int own, int? other, int lasts)
     {
@@ -41,7 +40,7 @@ public sealed class LeaseDurationTests
     public void Shorter_duration_counts_until_its_process_has_surely_ended(CpgReason reason, bool isBack, int lasts)
     {
         Join(15);
-        Meet(Third, 0);
+        Meet(Third, 1);
         Leave(Third, reason);
         Form(Two);
         Form(isBack ? LeaseScene.All : Two);
@@ -50,12 +49,12 @@ public sealed class LeaseDurationTests
     }
 
     [Test]
-    public void Leader_gives_up_its_long_lease_when_a_candidate_with_the_default_joins()
+    public void Leader_gives_up_its_long_lease_when_a_candidate_with_a_shorter_duration_joins()
     {
         Join(15);
         _ = UntilLeading();
         Step(isRenewed: true);
-        Meet(Third, 0);
+        Meet(Third, 1);
         Assert.That(UntilLapsed(), Is.LessThanOrEqualTo(4));
     }
 
@@ -72,7 +71,7 @@ public sealed class LeaseDurationTests
         Assert.That(UntilLapsed(), Is.InRange(lasts * 0.95, lasts));
     }
 
-    // A candidate with the default may have joined and begun meanwhile.
+    // A candidate with a shorter duration may have joined and begun meanwhile.
     [Test]
     public void Leader_that_was_suspended_does_not_go_on_by_its_long_lease()
     {
@@ -83,10 +82,11 @@ public sealed class LeaseDurationTests
         Assert.That(_rule.IsLeading, Is.False);
     }
 
-    // A candidate with the default may have joined since that look. It waits for the lease of quorum or for the hold.
+    // A candidate with a shorter duration may have joined since that look. It waits for the lease of quorum, or for the
+    // hold.
     [TestCase(4, 4)]
     [TestCase(10, 5)]
-    public void Leader_that_is_suspended_after_its_look_at_the_group_goes_on_by_the_default_from_that_look(
+    public void Leader_that_is_suspended_after_its_look_at_the_group_goes_on_by_the_short_lease_from_that_look(
         int leaseOfQuorum, int lasts)
     {
         Join(60);
@@ -123,7 +123,7 @@ public sealed class LeaseDurationTests
     [Test]
     public void Term_ends_within_the_new_length_when_a_reload_shortens_the_lease()
     {
-        Join(0);
+        Join(1);
         _ = UntilLeading();
         _rule.Limit(_now, TimeSpan.FromSeconds(1));
         Assert.That(_rule.End(_now) - _now, Is.EqualTo(TimeSpan.FromSeconds(1)));
@@ -131,9 +131,9 @@ public sealed class LeaseDurationTests
 
     [TestCase(15, 15, true)]
     [TestCase(15, 15, false)]
-    [TestCase(0, 25, true)]
-    [TestCase(0, 25, false)]
-    [TestCase(25, 0, true)]
+    [TestCase(1, 25, true)]
+    [TestCase(1, 25, false)]
+    [TestCase(25, 1, true)]
     public void Candidate_waits_for_the_longest_duration_and_says_so(int own, int ofLeader, bool isCutOff)
     {
         Join(own);
@@ -265,7 +265,7 @@ public sealed class LeaseDurationTests
     }
 
     [Test]
-    public void Only_a_duration_that_is_too_short_gets_a_warning_and_only_once([Values(0, 1, 10, 15)] int own)
+    public void Only_a_duration_that_is_too_short_gets_a_warning_and_only_once([Values(1, 10, 15)] int own)
     {
         Join(own);
         Meet(Third, own);
@@ -299,11 +299,22 @@ public sealed class LeaseDurationTests
     [TestCase(300, 600)]
     public void Message_after_a_stop_names_the_duration_of_the_manual_which_gets_no_warning(double token, int fits)
     {
-        Assert.That(ElectionReasons.NotRenewed(new(default), Needed(token)), Does.Contain($"needs {fits} s"));
+        Assert.That(ElectionReasons.NotRenewed(new(Length), Needed(token)), Does.Contain($"needs {fits} s"));
 
         Join(fits);
         Assert.That(_durations.TakeWarning("billing", Needed(token)), Is.Null);
         Assert.That(ElectionReasons.NotRenewed(_durations, Needed(token)), Does.Not.Contain("longer"));
+    }
+
+    // A plain restart of corosync can cost the quorum, and stops what Pacemaker runs on that node.
+    [Test]
+    public void Message_after_a_stop_says_how_to_get_rid_of_a_dead_candidate()
+    {
+        Join(15);
+        Meet(Third, null);
+        Assert.That(
+            ElectionReasons.NotRenewed(_durations, Needed(3.65)),
+            Does.Contain("node 3 has not answered").And.Contain("corosync restarts").And.Contain("maintenance"));
     }
 
     [TestCase(0)]
