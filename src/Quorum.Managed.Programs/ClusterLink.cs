@@ -34,8 +34,8 @@ internal sealed record LinkStatistics(NodeId Node, int Link, ulong? LatencyMicro
         foreach ((ClusterNode node, CfgLink link, _) in ClusterLink.Of(view))
         {
             string prefix = $"stats.knet.node{node.Id}.link{link.Number}.";
-            ulong? latency = await statistics.GetUInt64Async(prefix + "latency_ave", cancellationToken);
-            ulong? downs = await statistics.GetUInt64Async(prefix + "down_count", cancellationToken);
+            ulong? latency = await statistics.GetStatisticAsync(prefix + "latency_ave", cancellationToken);
+            ulong? downs = await statistics.GetStatisticAsync(prefix + "down_count", cancellationToken);
             // 0 is a link that has not been measured yet.
             links.Add(new LinkStatistics(node.Id, link.Number, latency == 0 ? null : latency, downs));
         }

@@ -1,3 +1,5 @@
+using Quorum.Managed.Protocol;
+
 namespace Quorum.Managed.Cli;
 
 // The command may run while this node is quorate. Live: until corosync's last answer is too old. Strict: until the lease
@@ -60,6 +62,8 @@ internal sealed class QuorumPermission(QuorumMonitor monitor, ExecOptions option
     {
         (false, null) when monitor.IsConfigurationLost =>
             $"the command gets no fencing token: {ConfigurationReader.RefusedReload}.",
+        (false, null) when _snapshot.Error is QuorumException { Error: CorosyncError.NotSupported } unreadable =>
+            unreadable.Message,
         (true, { Nodes.Count: 2 }) =>
             "with two nodes --strict runs the command only while both are members: when one is gone, the other cannot "
             + "know whether it is alone. To keep the command running on one node, set up fencing or a quorum device, "

@@ -91,15 +91,15 @@ internal sealed record ClusterConfiguration(
     {
         bool onlyVotes = detail == ConfigurationDetail.Votes;
         CmapValue? local = await connection.GetShortAsync(OwnPosition, cancellationToken).ConfigureAwait(false);
+        ConfigurationKeys keys = new(connection, cancellationToken, detail == ConfigurationDetail.Names);
         SortedDictionary<int, ConfiguredNode> byPosition =
-            await NodeListKeys.ReadAsync(connection, detail, longestGap, cancellationToken).ConfigureAwait(false);
+            await NodeListKeys.ReadAsync(keys, detail, longestGap).ConfigureAwait(false);
         Dictionary<NodeId, ConfiguredNode> nodes = [];
         foreach (ConfiguredNode node in byPosition.Values)
         {
             nodes[node.Id!.Value] = node;
         }
 
-        ConfigurationKeys keys = new(connection, cancellationToken);
         ConfiguredVotes? votes = await ConfiguredVotes.ReadAsync(keys, nodes).ConfigureAwait(false);
 
         // Many emptied sections in a row look like the end of the list. corosync then counts more votes than these.

@@ -7,7 +7,11 @@ namespace Quorum.Managed;
 // Reads single settings from cmap, and takes them as corosync does: protocol-docs/daemon-behaviour.md, "How settings
 // are read". A key that several types need has its only reader here, so that a lease and an explanation cannot take it
 // differently.
-internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToken cancellationToken)
+//
+// A value of an unexpected type throws UnreadableValueException. A reading of names skips it, because nothing is
+// decided by a name.
+internal readonly struct ConfigurationKeys(
+    CmapConnection cmap, CancellationToken cancellationToken, bool skipsUnreadable = false)
 {
     // corosync stores some of the configuration's numbers as text.
     public static ulong? NumberOf(CmapValue value) =>
@@ -18,12 +22,20 @@ internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToke
             : null;
 
     public async ValueTask<ulong?> NumberAsync(string key) =>
-        await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value ? NumberOf(value) : null;
+        await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } value
+            ? NumberOf(value) ?? Unreadable<ulong?>(key, value)
+            : null;
+
+    // An id or the votes of a node. This request is cheaper for corosync.
+    public async ValueTask<uint?> NumberOfNodeAsync(string key) =>
+        await cmap.GetShortAsync(key, cancellationToken).ConfigureAwait(false) is not { } value ? null
+        : NumberOf(value) is { } number and <= uint.MaxValue ? (uint)number
+        : Unreadable<uint?>(key, value);
 
     public async ValueTask<string?> TextAsync(string key) =>
         await cmap.GetAsync(key, cancellationToken).ConfigureAwait(false) is not { } value ? null
         : value.TryGetText(out string? text) ? text
-        : NumberOf(value)?.ToString(Invariant.Numbers);
+        : NumberOf(value)?.ToString(Invariant.Numbers) ?? Unreadable<string>(key, value);
 
     public async ValueTask<bool> IsOnAsync(string key) => await NumberAsync(key).ConfigureAwait(false) > 0;
 
@@ -50,8 +62,14 @@ internal readonly struct ConfigurationKeys(CmapConnection cmap, CancellationToke
     public async ValueTask<uint> TrackedVotesAsync() => uint.CreateSaturating(
         await NumberAsync("runtime.votequorum.ev_tracking_barrier").ConfigureAwait(false) ?? 0);
 
-    // One of the totem timeouts that the daemon uses, such as "token". Null if the daemon does not report it.
+    // One of the totem timeouts that the daemon uses, such as "token". Null if it is missing or unreadable: there is no
+    // lease then, and a wait takes a fixed time.
     public async ValueTask<TimeSpan?> TimeoutAsync(string name) =>
-        await cmap.GetUInt64Async("runtime.config.totem." + name, cancellationToken).ConfigureAwait(false)
-            is { } ms and > 0 and <= int.MaxValue ? TimeSpan.FromMilliseconds(ms) : null;
+        await cmap.GetShortAsync("runtime.config.totem." + name, cancellationToken).ConfigureAwait(false) is { } value
+        && value.TryGetUInt64(out ulong ms) && ms is > 0 and <= int.MaxValue
+            ? TimeSpan.FromMilliseconds(ms)
+            : null;
+
+    private T? Unreadable<T>(string key, CmapValue value) =>
+        skipsUnreadable ? default : throw new UnreadableValueException(key, value);
 }

@@ -23,14 +23,14 @@ internal static class NodeListKeys
     // The entries that have an id, by their position in the list. A position is not a node id.
     // longestGap: how many positions in a row may lack an id without ending the list.
     public static async ValueTask<SortedDictionary<int, ConfiguredNode>> ReadAsync(
-        CmapConnection cmap, ConfigurationDetail detail, int longestGap, CancellationToken cancellationToken)
+        ConfigurationKeys keys, ConfigurationDetail detail, int longestGap)
     {
         SortedDictionary<int, ConfiguredNode> nodes = [];
         bool readsNames = detail != ConfigurationDetail.Votes;
         int links = MostLinks;
         for (int position = 0, last = longestGap; position <= last; position++)
         {
-            if (await NumberAsync(position, "nodeid").ConfigureAwait(false) is not { } value)
+            if (await NumberAsync(position, "nodeid").ConfigureAwait(false) is not { } id)
             {
                 continue;
             }
@@ -38,15 +38,12 @@ internal static class NodeListKeys
             last = position < MostPositions
                 ? position + 1 + longestGap
                 : throw QuorumErrors.TooManyKeys(ClusterConfiguration.NodeListPrefix, MostPositions);
-            if (value.TryGetUInt64(out ulong id) && id <= uint.MaxValue)
-            {
-                CmapValue votes = await NumberAsync(position, "quorum_votes").ConfigureAwait(false) ?? default;
-                nodes[position] = new ConfiguredNode(
-                    new NodeId((uint)id),
-                    readsNames ? await TextAsync(position, "name").ConfigureAwait(false) : null,
-                    detail == ConfigurationDetail.All ? await AddressesAsync(position).ConfigureAwait(false) : null,
-                    ConfigurationKeys.NumberOf(votes) ?? 1);
-            }
+            uint votes = await NumberAsync(position, "quorum_votes").ConfigureAwait(false) ?? 1;
+            nodes[position] = new ConfiguredNode(
+                new NodeId(id),
+                readsNames ? await TextAsync(position, "name").ConfigureAwait(false) : null,
+                detail == ConfigurationDetail.All ? await AddressesAsync(position).ConfigureAwait(false) : null,
+                votes);
         }
 
         return nodes;
@@ -69,14 +66,9 @@ internal static class NodeListKeys
             return addresses;
         }
 
-        ValueTask<CmapValue?> NumberAsync(int position, string field) =>
-            cmap.GetShortAsync(KeyOf(position, field), cancellationToken);
+        ValueTask<uint?> NumberAsync(int position, string field) => keys.NumberOfNodeAsync(KeyOf(position, field));
 
-        async ValueTask<string?> TextAsync(int position, string field) =>
-            await cmap.GetAsync(KeyOf(position, field), cancellationToken).ConfigureAwait(false) is { } found
-            && found.TryGetText(out string? text)
-                ? text
-                : null;
+        ValueTask<string?> TextAsync(int position, string field) => keys.TextAsync(KeyOf(position, field));
     }
 
     private static string KeyOf(int position, string field) => $"nodelist.node.{position}.{field}";

@@ -1,8 +1,8 @@
 namespace Quorum.Managed;
 
 // A connection that is made when it is first needed, and kept for the next use. If a use fails, the connection is
-// closed, because its state is then unknown, unless the use says that a late answer does no harm. For one caller at a
-// time.
+// closed, because its state is then unknown, unless the use says that a late answer does no harm, or only a value
+// was unreadable. For one caller at a time.
 internal sealed class ReusedConnection<TConnection>(Func<CancellationToken, ValueTask<TConnection>> connect)
     : IDisposable
     where TConnection : class, IDisposable
@@ -19,7 +19,7 @@ internal sealed class ReusedConnection<TConnection>(Func<CancellationToken, Valu
             _connection ??= await connect(cancellationToken).ConfigureAwait(false);
             return await use(_connection, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (!(mayBeLate && IsOnlyLate(e)))
+        catch (Exception e) when (e is not UnreadableValueException && !(mayBeLate && IsOnlyLate(e)))
         {
             Dispose();
             throw;

@@ -73,7 +73,7 @@ public sealed class ExecExitCodeTests : ExecFixture
     {
         for (int node = 0; node < Simulator.Cluster.Nodes.Count; node++)
         {
-            Simulator.SetKey($"nodelist.node.{node}.nodeid", Protocol.CmapValue.Of("unreadable"));
+            Simulator.SetKey($"nodelist.node.{node}.nodeid", default(Protocol.CmapValue));
         }
 
         CommandResult result = await RunAsync(Words(["--timeout", "1s"], "true"));

@@ -70,8 +70,8 @@ public sealed class ClusterOfOneTests
             cluster.Leave(2);
         }
 
-        // The simulator cannot drop a key of its own, but a binary value counts as missing.
-        simulator.SetKey($"nodelist.node.{unlisted - 1}.nodeid", CmapValue.FromBytes(CmapValueType.Binary, [0]));
+        // A value without a type hides the key of the simulator.
+        simulator.SetKey($"nodelist.node.{unlisted - 1}.nodeid", default(CmapValue));
 
         Assert.That((await StatusAsync(simulator)).Out, Does.StartWith("quorate      yes").And.Not.Contain(Words));
     }

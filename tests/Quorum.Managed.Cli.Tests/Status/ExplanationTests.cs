@@ -233,8 +233,8 @@ public sealed class ExplanationTests
     {
         await using QuorumSimulator simulator = QuorumSimulator.Start();
 
-        // The simulator cannot drop a key of its own, but a binary value counts as missing.
-        simulator.SetKey("totem.crypto_cipher", CmapValue.FromBytes(CmapValueType.Binary, [0]));
+        // A value without a type hides the key of the simulator.
+        simulator.SetKey("totem.crypto_cipher", default(CmapValue));
         simulator.SetKey("totem.secauth", secauth is null ? null : CmapValue.Of(secauth));
         CommandRun run = await AskAsync(simulator, "status");
         Assert.That(run.Out, line is null ? Does.Not.Contain("encrypt") : Does.Contain(line));

@@ -48,3 +48,12 @@ internal static class CmapErrors
     public static OverflowException Negative(CmapValue value) =>
         new($"The value of this cmap key is negative: {value}. Read it with GetAsync or TryGet.");
 }
+
+// A key that the library reads for itself has a value of an unexpected type. Such a key must not count as missing,
+// because a missing key often means that all is well: no stall, no two_node, no further node.
+internal sealed class UnreadableValueException(string key, CmapValue value) : QuorumException(
+    CorosyncError.NotSupported,
+    0,
+    IpcStage.Request,
+    $"corosync's key {key} has an unexpected value (type {value.Type}), and cannot be read. If somebody has set it "
+    + "with corosync-cmapctl, undo that. If corosync is newer than this program, update the program.");
