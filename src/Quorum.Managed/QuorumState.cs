@@ -96,14 +96,20 @@ public enum QuorumUnknownReason
     AwaitingDevice = 10,
 
     /// <summary>
-    /// corosync reports that this node is quorate, but the current members lack a majority of the votes configured in
-    /// corosync.conf. <see cref="QuorumSnapshot.Error"/> gives the details.
+    /// corosync reports that this node is quorate, but its configuration does not show that the current members are the
+    /// cluster's majority. <see cref="QuorumSnapshot.Error"/> gives the details.
     /// </summary>
     /// <remarks>
-    /// With <see cref="QuorumAssurance.Leased"/>, there is then no lease, for example in a two-node cluster that has
-    /// lost a node. With <see cref="QuorumAssurance.Live"/>, this occurs only if <c>two_node: 1</c> is left over in a
-    /// cluster that has more than two nodes with votes, or if the cluster has more than the 509 votes that corosync can
-    /// count.
+    /// <para>
+    /// With <see cref="QuorumAssurance.Leased"/>, the members lack a majority of the votes in corosync.conf, so there
+    /// is no lease. An example is a two-node cluster that has lost a node.
+    /// </para>
+    /// <para>
+    /// With <see cref="QuorumAssurance.Live"/>, corosync still runs with the corosync.conf of Debian's or Ubuntu's
+    /// package, or <c>two_node: 1</c> is left over in a cluster that has more than two nodes with votes, or the cluster
+    /// has more than the 509 votes that corosync can count. An unreadable value that may hide one of these counts
+    /// too.
+    /// </para>
     /// </remarks>
     NotExclusive = 11,
 }
@@ -169,8 +175,9 @@ internal static class QuorumStateNames
             "corosync says quorate, but the lease has ended, and no message has come back to renew it",
         QuorumUnknownReason.LeaseUnavailable => "corosync says quorate, but it cannot give a lease",
         QuorumUnknownReason.AwaitingDevice => "nodes have left, and the quorum device has yet to vote",
-        QuorumUnknownReason.NotExclusive => "the members lack the majority of the votes in corosync.conf"
-            + (isLeased == true ? ", so there is no lease" : ""),
+        QuorumUnknownReason.NotExclusive => isLeased == true
+            ? "the members lack the majority of the votes in corosync.conf, so there is no lease"
+            : "corosync says quorate, but its configuration does not let these members act",
     };
 #pragma warning restore CS8524
 

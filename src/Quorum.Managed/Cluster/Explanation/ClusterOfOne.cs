@@ -3,7 +3,7 @@ using Quorum.Managed.Protocol;
 namespace Quorum.Managed;
 
 // Debian's package starts corosync with a file that lists one node. If the cluster's file is then copied without a
-// restart, that node stays quorate alone. It gets no lease (ConfiguredVotes.IsOfPackage). Any other single node is a
+// restart, that node stays quorate alone. That is no quorum (ConfiguredVotes.IsOfPackage). Any other single node is a
 // valid cluster, so quorum status only names it.
 internal static class ClusterOfOne
 {

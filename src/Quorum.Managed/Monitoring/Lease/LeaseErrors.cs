@@ -14,12 +14,7 @@ internal static class LeaseErrors
         "corosync.conf has no node list with the votes of all nodes, or it cannot be read",
         "Add the node list, and let this process reach corosync's cmap service");
 
-    // It does not offer the assurance Live, with which this node would act beside the real cluster.
-    public static QuorumException ClusterOfPackage() => NoLease(
-        "corosync runs as the cluster of one node that its package starts (address 127.0.0.1, cluster_name 'debian' or "
-        + "none), so this node could act beside your real cluster. Copy your cluster's corosync.conf to this node, and "
-        + "restart corosync. If you want a single node, set a cluster_name of your own, and restart corosync.",
-        cause: null);
+    public static QuorumException ClusterOfPackage() => NoLease(ConfiguredVotes.PackageProblem, cause: null);
 
     public static QuorumException NoTiming() => Refuse(
         "the daemon's totem timeouts cannot be read",

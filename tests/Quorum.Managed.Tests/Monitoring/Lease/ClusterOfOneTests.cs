@@ -4,7 +4,7 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
-// A single node has a lease and a leader, unless it runs with the corosync.conf of Debian's package.
+// A single node has quorum, a lease and a leader, unless it runs with the corosync.conf of Debian's package.
 [Category(Lane.Slow)]
 public sealed class ClusterOfOneTests : SimulatorFixture
 {
@@ -30,12 +30,42 @@ public sealed class ClusterOfOneTests : SimulatorFixture
         Assert.That(now.Error?.Message, Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("Live"));
     }
 
+    [TestCase("debian", "127.0.0.1", false)]
+    [TestCase("debian", "127.0.0.1", true)]
+    [TestCase(null, "127.0.0.1", false)]
+    [TestCase(null, null, true)]
+    public async Task Cluster_of_the_package_is_no_quorum(string? name, string? address, bool hasRefused)
+    {
+        await using SimulatorGroup nodes = Start(1, name, address, hasRefused);
+        await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Live);
+        QuorumSnapshot now = monitor.Current;
+        await PassUntilAsync(
+            () => (now = monitor.Current) is { IsExclusive: true } or { UnknownReason: QuorumUnknownReason.NotExclusive },
+            "an answer");
+
+        Assert.That(now.State, Is.EqualTo(QuorumState.Unknown));
+        Assert.That(
+            QuorumStateNames.Explain(now.UnknownReason) + now.Error?.Message,
+            Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("lease"));
+    }
+
+    [Test]
+    public async Task Connection_gives_the_answer_of_the_cluster_of_the_package()
+    {
+        await using SimulatorGroup nodes = Start(1, "debian", "127.0.0.1");
+        await using QuorumConnection connection = await QuorumConnection.ConnectAsync(
+            ServiceOptions.Of<QuorumConnectionOptions>(PatientOptions.At(nodes[1].Endpoint)));
+        Assert.That(await connection.GetQuorateAsync());
+    }
+
     [TestCase(1, "laptop", "127.0.0.1", QuorumAssurance.Leased)]
     [TestCase(1, "debian", "10.0.0.1", QuorumAssurance.Leased)]
     [TestCase(1, "debian", null, QuorumAssurance.Leased)]
     [TestCase(3, "debian", "127.0.0.1", QuorumAssurance.Leased)]
-    [TestCase(1, "debian", "127.0.0.1", QuorumAssurance.Live)]
-    public async Task Other_clusters_and_live_monitors_are_quorate(
+    [TestCase(1, "laptop", "127.0.0.1", QuorumAssurance.Live)]
+    [TestCase(1, "debian", "10.0.0.1", QuorumAssurance.Live)]
+    [TestCase(1, "debian", "127.0.0.1", QuorumAssurance.None)]
+    public async Task Other_clusters_and_monitors_without_assurance_are_quorate(
         int count, string name, string? address, QuorumAssurance assurance)
     {
         await using SimulatorGroup nodes = Start(count, name, address);
