@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -6,54 +5,28 @@ using Microsoft.Extensions.Options;
 namespace Quorum.Managed.Hosting;
 
 // Refuses to start a monitor without a lease if the program has asked for one in a way that has no effect. Such a
-// monitor would report Quorate on a node that is cut off. The same goes for the key Strict, without which work can
-// outlast its lease.
+// monitor would report Quorate on a node that is cut off. The key Strict asks for a lease too.
 //
 // Other unread settings only get a warning, because they can be the program's own. The host cannot see what the program
-// reads by hand either, so it judges the outcome: whether there is a lease, or strict work, in the end.
+// reads by hand either, so it judges the outcome: whether there is a lease in the end.
 internal sealed class IgnoredLease(IServiceCollection registered, IServiceProvider services)
 {
     private const string UseSettings =
         "Set Assurance in the settings of AddQuorumMonitor or AddKeyedQuorumMonitor instead.";
-
-    // For each monitor that has background services: whether one of them is strict.
-    private static readonly ConditionalWeakTable<IQuorumMonitor, StrongBox<bool>> HasStrictService = [];
-
-    public static void AddService(IQuorumMonitor monitor, bool isStrict)
-    {
-        StrongBox<bool> hasStrict = HasStrictService.GetOrCreateValue(monitor);
-        if (isStrict)
-        {
-            hasStrict.Value = true;
-        }
-    }
 
     public static void AddTo(IServiceCollection registered) =>
         registered.TryAddSingleton(provider => new IgnoredLease(registered, provider));
 
     public void Check(QuorumMonitor monitor, string? key)
     {
-        if (monitor.Assurance != QuorumAssurance.Leased && Find(key) is var (request, cure))
+        if (!monitor.IsLeased && Find(key) is var (request, cure))
         {
-            throw Refusal(
-                $"{request} asks for a lease, but has no effect: the monitor '{monitor.Name}' has the assurance "
-                + $"{monitor.Assurance}. {cure}");
+            string problem = $"{request} asks for a lease, but has no effect: the monitor '{monitor.Name}' has the "
+                + $"assurance {monitor.Assurance}. {cure}";
+            throw new OptionsValidationException(
+                key ?? Options.DefaultName, typeof(QuorumMonitorSettings), [PrintableText.Of(problem)]);
         }
-
-        if (SettingsSection.FindStrict(services, key) is { } strict && !MayHaveStrictWork(monitor))
-        {
-            throw Refusal(
-                $"{strict} asks for strict work, but has no effect: no work of the monitor '{monitor.Name}' is strict. "
-                + "Set Assurance to Leased, and pass new() { Strict = true } to the constructor of "
-                + $"{nameof(QuorateBackgroundService)}. If the work need not be strict, delete the key.");
-        }
-
-        OptionsValidationException Refusal(string message) =>
-            new(key ?? Options.DefaultName, typeof(QuorumMonitorSettings), [PrintableText.Of(message)]);
     }
-
-    private static bool HasStrict(IQuorumMonitor monitor) =>
-        HasStrictService.TryGetValue(monitor, out StrongBox<bool>? hasStrict) && hasStrict.Value;
 
     // A key that is spelled correctly may be one that the program reads for another monitor.
     private static bool IsSpelledCorrectly(string key) =>
@@ -78,7 +51,14 @@ internal sealed class IgnoredLease(IServiceCollection registered, IServiceProvid
                 + "underscores after the section.");
         }
 
-        return FindForAnyMonitor() is { } found && !HasLeasedMonitor() ? found : null;
+        if (FindForAnyMonitor() is { } found && !HasLeasedMonitor())
+        {
+            return found;
+        }
+
+        return SettingsSection.FindStrict(services, key) is { } strict
+            ? (strict, "Set Assurance to Leased, which makes work strict. If it need not be strict, delete the key.")
+            : null;
     }
 
     // These requests do not say which monitor they are meant for.
@@ -99,21 +79,11 @@ internal sealed class IgnoredLease(IServiceCollection registered, IServiceProvid
                 : null;
     }
 
-    // The host cannot see direct calls, so without services a lease is enough. A monitor that is not a QuorumMonitor
-    // may be the program's wrapper around this one.
-    private bool MayHaveStrictWork(QuorumMonitor monitor) =>
-        HasStrict(monitor)
-        || HasMonitor(static other => other is not QuorumMonitor && HasStrict(other))
-        || (!HasStrictService.TryGetValue(monitor, out _) && HasLeasedMonitor());
-
-    private bool HasLeasedMonitor() =>
-        HasMonitor(static monitor => monitor is QuorumMonitor { Assurance: QuorumAssurance.Leased });
-
     // It creates the program's own monitors, so it is asked only when the start might otherwise be refused.
-    private bool HasMonitor(Func<IQuorumMonitor, bool> condition) => registered
+    private bool HasLeasedMonitor() => registered
         .Where(static each => each.ServiceType.IsAssignableTo(typeof(IQuorumMonitor)))
         .Any(each => IsTrue(() =>
-            condition((IQuorumMonitor)services.GetRequiredKeyedService(each.ServiceType, each.ServiceKey))));
+            services.GetRequiredKeyedService(each.ServiceType, each.ServiceKey) is QuorumMonitor { IsLeased: true }));
 
     // False if the program's code throws. An unused registration may lack a service, and the host must still start.
     private static bool IsTrue(Func<bool> question)

@@ -5,6 +5,7 @@ internal sealed class LoggedMonitor(QuorumMonitor monitor, SafeLogger logger)
 {
     private readonly Lock _lock = new();
     private bool _hasStarted;
+    private bool _hasLoggedGrace;
     private QuorumSnapshot? _last;
 
     // Both the host and a call that waits for quorum start the monitor, and either can be the first.
@@ -16,11 +17,20 @@ internal sealed class LoggedMonitor(QuorumMonitor monitor, SafeLogger logger)
             {
                 _hasStarted = true;
                 monitor.Changed += OnChanged;
+                monitor.ReportDefaultGrace = LogGrace;
                 logger.Starting(monitor.Name, monitor.Assurance);
             }
         }
 
         monitor.Start();
+    }
+
+    private void LogGrace(TimeSpan grace)
+    {
+        if (!Interlocked.Exchange(ref _hasLoggedGrace, true))
+        {
+            logger.WorkIsStrict(monitor.Name, Durations.FormatExact(grace));
+        }
     }
 
     // The monitor raises one change at a time, so _last needs no lock.

@@ -9,12 +9,16 @@ namespace Quorum.Managed;
 /// </summary>
 public sealed partial record RunWhileQuorateOptions
 {
+    // The second way out if strict work needs more time than a lease can give.
+    internal const string HowToOutlastLease = "If the work may outlast the lease, set Strict = false.";
+
     private OptionValue<TimeSpan> _grace = new(TimeSpan.FromSeconds(10));
 
     /// <summary>
     /// The grace period, which is how long your work may take to stop after its cancellation token is cancelled.
-    /// Defaults to 10 s. With <see cref="Strict"/>, the default is usually shorter. Must be between zero and one day,
-    /// or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.
+    /// Defaults to 10 s. On a monitor with a lease, the work is <see cref="Strict"/>, and the default is about 1 s at
+    /// corosync's default timeouts. Must be between zero and one day, or <see cref="Timeout.InfiniteTimeSpan"/> to wait
+    /// indefinitely.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -28,8 +32,8 @@ public sealed partial record RunWhileQuorateOptions
     /// stops a background service, the work has the host's <c>ShutdownTimeout</c> instead.
     /// </para>
     /// <para>
-    /// With <see cref="Strict"/>, your work must stop before this node's lease expires, so the grace period has an
-    /// upper limit and cannot be infinite. On three nodes with corosync's default timeouts, it must be shorter than
+    /// <see cref="Strict"/> work must stop before this node's lease expires, so its grace period has an upper limit
+    /// and cannot be infinite. On three nodes with corosync's default timeouts, it must be shorter than
     /// 1.9 s. The default always fits. See "Grace and steps" in docs/timing.md in the repository.
     /// </para>
     /// </remarks>
@@ -58,8 +62,9 @@ public sealed partial record RunWhileQuorateOptions
 
     /// <summary>
     /// Whether your work is cancelled early enough to stop before this node's lease expires. It then stops before the
-    /// other side of a network partition can get a lease. Requires a monitor with <see cref="QuorumAssurance.Leased"/>.
-    /// Defaults to <see langword="false"/>.
+    /// other side of a network partition can get a lease. Defaults to <see langword="null"/>, which means
+    /// <see langword="true"/> on a monitor with <see cref="QuorumAssurance.Leased"/>, and <see langword="false"/> on
+    /// any other. Other monitors refuse the value <see langword="true"/>.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -70,33 +75,33 @@ public sealed partial record RunWhileQuorateOptions
     /// <para>
     /// The default grace period is always short enough. If you set one that is too long,
     /// <see cref="QuorumMonitor.RunWhileQuorateAsync"/> throws an <see cref="InvalidOperationException"/> whose message
-    /// states the limit.
+    /// states the limit. If your work needs longer, and may overlap with the other side, set this property to
+    /// <see langword="false"/>. The work is then cancelled only when the lease has ended.
     /// </para>
     /// <para>
     /// If the process has a CPU limit, as in a container, make sure that your work stays below it. When the process
     /// reaches the limit, this library is throttled too, and could cancel the work too late.
     /// </para>
     /// </remarks>
-    public bool Strict { get; init; }
+    public bool? Strict { get; init; }
 
     internal bool HasDefaultGrace => _grace.Given is null;
 
-    // Whether the grace depends on the cluster's timeouts.
-    internal bool FitsGrace => Strict && HasDefaultGrace;
+    // The grace of strict work. minRemaining: what the lease has left just before it is renewed; null if not known.
+    internal TimeSpan GraceFor(TimeSpan? minRemaining) =>
+        HasDefaultGrace ? DefaultGrace.For(minRemaining, Grace) : Grace;
 
-    // minRemaining: what the lease has left just before it is renewed; null if that is not known.
-    internal TimeSpan GraceFor(TimeSpan? minRemaining) => FitsGrace ? DefaultGrace.For(minRemaining, Grace) : Grace;
-
-    internal void Validate(QuorumAssurance assurance)
+    internal void Validate(bool isLeased)
     {
-        if (Strict && assurance != QuorumAssurance.Leased)
+        if (Strict is true && !isLeased)
         {
-            throw new ArgumentException($"{nameof(Strict)} needs a monitor with leased assurance.", nameof(assurance));
+            throw new ArgumentException($"{nameof(Strict)} needs a monitor with leased assurance.");
         }
 
-        if (Strict && Grace == Timeout.InfiniteTimeSpan)
+        if ((Strict ?? isLeased) && Grace == Timeout.InfiniteTimeSpan)
         {
-            throw new ArgumentException($"{nameof(Strict)} needs a finite {nameof(Grace)}.", nameof(assurance));
+            throw new ArgumentException(
+                $"Work must end before its lease, so it needs a finite {nameof(Grace)}. {HowToOutlastLease}");
         }
 
         if (Grace != Timeout.InfiniteTimeSpan)
@@ -107,10 +112,10 @@ public sealed partial record RunWhileQuorateOptions
         Check(SettleTime, nameof(SettleTime));
     }
 
-    // For ToString. With Strict, the default grace depends on the cluster.
+    // For ToString. The default grace of strict work depends on the cluster.
     private bool PrintMembers(StringBuilder builder)
     {
-        string limit = Strict && _grace.Given is null ? "at most " : "";
+        string limit = Strict is not false && HasDefaultGrace ? "at most " : "";
         _ = builder.AppendJoin(
             ", ",
             Member(nameof(Grace), limit + Grace),
@@ -119,7 +124,7 @@ public sealed partial record RunWhileQuorateOptions
             Member(nameof(Strict), Strict));
         return true;
 
-        static string Member(string name, object value) => $"{name} = {value}";
+        static string Member(string name, object? value) => $"{name} = {value}";
     }
 
     private static void Check(TimeSpan value, string name)

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
@@ -37,8 +36,6 @@ public sealed class SampleCopyTests
 
     private static readonly string Copies = Path.Combine(PackageFeed.Folder, "copies");
 
-    private static readonly string StrictWriter = Path.Combine(Copies, "strict/Writer");
-
     private static IEnumerable<string> Samples =>
         Directory.GetFiles(Path.Combine(Repository.Root, "samples"), "*.csproj", SearchOption.AllDirectories)
             .Select(static path => Path.GetFileNameWithoutExtension(path))
@@ -56,13 +53,10 @@ public sealed class SampleCopyTests
 
         await PackageFeed.WriteSourcesAsync(Copies);
         await FollowGuideAsync();
-        await FollowEndOfGuideAsync();
         IEnumerable<string> projects =
             Samples.Append("Writer").Select(static name => $"<Project Path=\"{name}/{name}.csproj\" />");
         string solution = Path.Combine(Copies, "Copies.slnx");
-        // Two projects with one name need different folders in the solution.
-        const string Strict = """<Folder Name="/strict/"><Project Path="strict/Writer/Writer.csproj" /></Folder>""";
-        await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects)}{Strict}</Solution>");
+        await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects)}</Solution>");
         await PackageFeed.RunAsync(PackageFeed.BuildOf(solution));
     }
 
@@ -85,25 +79,18 @@ public sealed class SampleCopyTests
     }
 
     [Test]
-    public async Task Strict_worker_at_the_end_of_the_guide_works_with_the_settings_of_the_guide()
+    public async Task Setting_at_the_end_of_the_guide_makes_the_worker_strict()
     {
+        string root = Directory.CreateDirectory(Path.Combine(Copies, "leased")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(root, "appsettings.json"), BlocksOfGuide("json").Single());
         await using QuorumSimulator simulator = QuorumSimulator.Start();
-        await using NodeProcess service = StartStrictWriter(simulator);
+        await using NodeProcess service = NodeProcess.Start(
+            ["dotnet", ProgramOf("Writer"), $"--contentRoot={root}"],
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
+            keepOutput: true);
+        await service.ReadUntilAsync(static line => line.Contains("is strict", StringComparison.Ordinal), Patience);
         await service.ReadUntilAsync(
             static line => line.Contains("Worker running at", StringComparison.Ordinal), Patience);
-    }
-
-    [Test]
-    public async Task Strict_worker_at_the_end_of_the_guide_refuses_to_work_without_a_lease()
-    {
-        await using QuorumSimulator simulator = QuorumSimulator.Start();
-        await using NodeProcess service = StartStrictWriter(simulator, "--Quorum:Assurance=Live");
-        const string Refusal = "Strict needs a monitor with leased assurance";
-        string outcome = await service.ReadUntilAsync(
-            static line => line.Contains(Refusal, StringComparison.Ordinal)
-                || line.Contains("Worker running at", StringComparison.Ordinal),
-            Patience);
-        Assert.That(outcome, Does.Contain(Refusal));
     }
 
     [Test]
@@ -294,15 +281,6 @@ public sealed class SampleCopyTests
         Path.Combine(Copies, sample, "bin/Release/net11.0", sample + ".dll");
 
     // "dotnet run" starts a program in its project's folder, where the host looks for appsettings.json.
-    private static NodeProcess StartStrictWriter(QuorumSimulator simulator, params string[] arguments) =>
-        NodeProcess.Start(
-            [
-                "dotnet", Path.Combine(StrictWriter, "bin/Release/net11.0/Writer.dll"), $"--contentRoot={StrictWriter}",
-                .. arguments,
-            ],
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
-
     // The template's files get what the page shows. The feed of the tests takes the place of add-feed.sh.
     private static async Task FollowGuideAsync()
     {
@@ -310,6 +288,7 @@ public sealed class SampleCopyTests
         string project = Path.Combine(Copies, "Writer");
         await PackageFeed.RunLineAsync(Guide, "dotnet add package", project);
         string[] blocks = BlocksOfGuide("csharp");
+        Assert.That(blocks, Has.Length.EqualTo(2), "the guide has code that this test does not follow");
         string[] added = blocks[0].Split("\n\n", 2);
         string path = Path.Combine(project, "Program.cs");
         string program = await File.ReadAllTextAsync(path);
@@ -318,24 +297,6 @@ public sealed class SampleCopyTests
         await File.WriteAllTextAsync(
             path, $"{added[0]}\n{program.Replace(End, $"{added[1]}\n{End}", StringComparison.Ordinal)}");
         await File.WriteAllTextAsync(Path.Combine(project, "Worker.cs"), blocks[1]);
-    }
-
-    // The last steps change a copy of the project, so that one build gives the service before and after them.
-    private static async Task FollowEndOfGuideAsync()
-    {
-        Directory.CreateDirectory(StrictWriter);
-        foreach (string file in Directory.GetFiles(Path.Combine(Copies, "Writer")))
-        {
-            File.Copy(file, Path.Combine(StrictWriter, Path.GetFileName(file)));
-        }
-
-        string path = Path.Combine(StrictWriter, "appsettings.json");
-        JsonNode settings = JsonNode.Parse(await File.ReadAllTextAsync(path))!;
-        settings["Quorum"] = JsonNode.Parse(BlocksOfGuide("json").Single())!["Quorum"]!.DeepClone();
-        await File.WriteAllTextAsync(path, settings.ToJsonString());
-        string[] blocks = BlocksOfGuide("csharp");
-        Assert.That(blocks, Has.Length.EqualTo(3), "the guide has code that this test does not follow");
-        await File.WriteAllTextAsync(Path.Combine(StrictWriter, "Worker.cs"), blocks[2]);
     }
 
     private static string[] BlocksOfGuide(string language) =>

@@ -58,8 +58,11 @@ public sealed class BoundOptionsTests
     }
 
     [Test]
-    public void Grace_that_is_null_is_unset() =>
-        Assert.That(ReadNull("Grace").Get<RunWhileQuorateOptions>(), Is.EqualTo(new RunWhileQuorateOptions()));
+    public void Key_of_the_work_that_is_null_or_empty_is_unset([Values("Grace", "Strict", "Restart")] string key)
+    {
+        Assert.That(ReadNull(key).Get<RunWhileQuorateOptions>(), Is.EqualTo(new RunWhileQuorateOptions()));
+        Assert.That(Read(key + "=").Get<RunWhileQuorateOptions>(), Is.EqualTo(new RunWhileQuorateOptions()));
+    }
 
     [Test]
     public void Key_that_is_null_keeps_what_the_program_has_set()
@@ -90,6 +93,8 @@ public sealed class BoundOptionsTests
     }
 
     [TestCase("Strict=true")]
+    [TestCase("Strict=false")]
+    [TestCase("Strict=")]
     [TestCase("Restart=false")]
     [TestCase("Grace=00:00:01")]
     public void Code_of_the_manual_for_Native_AOT_gives_what_the_binder_gives(string key) =>

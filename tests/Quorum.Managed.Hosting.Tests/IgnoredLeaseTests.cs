@@ -136,13 +136,12 @@ public sealed class IgnoredLeaseTests
     }
 
     [Test]
-    public Task Strict_beside_plain_services_is_refused(
-        [Values("true", " True", "yes", "1")] string value, [Values("Live", "Leased")] string assurance)
+    public Task Strict_beside_a_live_monitor_is_refused([Values("true", " True", "yes", "1")] string value)
     {
-        (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = (value, assurance);
+        (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = (value, "Live");
         Services.AddQuorumMonitor(Keys.GetSection("Quorum"));
-        AddService(isStrict: false);
-        return AssertStrictRefusedAsync("Quorum:Strict");
+        AddService(isStrict: null);
+        return AssertRefusedAsync("Quorum:Strict");
     }
 
     [Test]
@@ -150,7 +149,7 @@ public sealed class IgnoredLeaseTests
     {
         Keys["Quorum:Strict"] = "true";
         _ = passesSection ? Services.AddQuorumMonitor(Keys.GetSection("Quorum")) : Services.AddQuorumMonitor();
-        return AssertStrictRefusedAsync("Quorum:Strict");
+        return AssertRefusedAsync("Quorum:Strict");
     }
 
     [Test]
@@ -160,7 +159,7 @@ public sealed class IgnoredLeaseTests
         Services.AddKeyedQuorumMonitor("east", Keys.GetSection("East")).AddKeyedQuorumMonitor("west", AskForLease);
         AddService(isStrict: false, "east");
         AddService(isStrict: true, "west");
-        return AssertStrictRefusedAsync("East:Strict");
+        return AssertRefusedAsync("East:Strict");
     }
 
     [TestCase("false", false)]
@@ -176,13 +175,11 @@ public sealed class IgnoredLeaseTests
     }
 
     [Test]
-    public Task Strict_service_on_a_monitor_of_another_class_lets_the_host_start()
+    public Task Strict_beside_a_lease_and_a_service_without_options_lets_the_host_start()
     {
         (Keys["Quorum:Strict"], Keys["Quorum:Assurance"]) = ("true", "Leased");
         Services.AddQuorumMonitor(Keys.GetSection("Quorum"));
-        Services.AddKeyedSingleton<IQuorumMonitor>("other", static (_, _) => new FakeQuorumMonitor());
-        AddService(isStrict: false);
-        AddService(isStrict: true, "other");
+        AddService(isStrict: null);
         return RunAsync();
     }
 
@@ -191,10 +188,7 @@ public sealed class IgnoredLeaseTests
     private Task AssertRefusedAsync(string named) => Assert.ThatAsync(
         RunAsync, Throws.TypeOf<OptionsValidationException>().With.Message.Contains(named + " asks for a lease"));
 
-    private Task AssertStrictRefusedAsync(string key) => Assert.ThatAsync(
-        RunAsync, Throws.TypeOf<OptionsValidationException>().With.Message.Contains(key + " asks for strict work"));
-
-    private void AddService(bool isStrict, string? key = null) => Services.AddSingleton<IHostedService>(
+    private void AddService(bool? isStrict, string? key = null) => Services.AddSingleton<IHostedService>(
         provider => new Idle(provider.GetRequiredKeyedService<IQuorumMonitor>(key), isStrict));
 
     private async Task RunAsync()
@@ -207,7 +201,7 @@ public sealed class IgnoredLeaseTests
 
     private sealed record Reader(QuorumMonitorOptions Options);
 
-    private sealed class Idle(IQuorumMonitor monitor, bool isStrict)
+    private sealed class Idle(IQuorumMonitor monitor, bool? isStrict)
         : QuorateBackgroundService(monitor, new() { Strict = isStrict })
     {
         protected override Task ExecuteWhileQuorateAsync(CancellationToken quorumLost) => Task.CompletedTask;

@@ -98,8 +98,7 @@ public sealed class SampleTests
                 "Worker",
                 $"--Quorum:Endpoint={simulator.Endpoint}",
                 $"--Lock={pipe}",
-                "--Settle=00:00:00.2",
-                "--Grace=00:00:00.2");
+                "--Settle=00:00:00.2");
             await worker.ReadUntilAsync(line => line.Contains("Owner starts", StringComparison.Ordinal), Patience);
             simulator.Cluster.Partition([1], [2, 3]);
             CommandResult end = await worker.WaitAsync(Patience);

@@ -1,6 +1,6 @@
 namespace Quorum.Managed.TestPeer;
 
-// Work with Strict and no grace of its own, as in docs/getting-started.md. Prints a line when it starts and stops.
+// Leased work without options, as in docs/getting-started.md. Prints a line when it starts and stops.
 internal static class StrictPeer
 {
     public static async Task<int> RunAsync()
@@ -9,7 +9,7 @@ internal static class StrictPeer
         monitor.Start();
         try
         {
-            await monitor.RunWhileQuorateAsync(WorkAsync, new() { Strict = true });
+            await monitor.RunWhileQuorateAsync(WorkAsync);
             return 0;
         }
         catch (TimeoutException e) when (e.Message.Contains("pool is starved", StringComparison.Ordinal))

@@ -10,6 +10,9 @@ internal sealed class QuorateRunner(
     // A fake has no such option, because it never ends a process.
     public TimeSpan? ExitDelay { get; init; } = Timeout.InfiniteTimeSpan;
 
+    // Gets the default grace of strict work, each time before that work may start.
+    public Action<TimeSpan>? ReportDefaultGrace { get; init; }
+
     // snapshots end when the monitor is disposed.
     public static async Task<QuorumSnapshot> WaitForQuorumAsync(
         IAsyncEnumerable<QuorumSnapshot> snapshots, string monitor)
@@ -33,18 +36,7 @@ internal sealed class QuorateRunner(
             if (monitor.Period is (var period, var began))
             {
                 await SettleAsync(period, began, cancellationToken).ConfigureAwait(false);
-
-                // The lease of a fake has no timeouts behind it, only its length.
-                TimeSpan grace =
-                    options.GraceFor(period.MinRemaining ?? (period.RenewOrExpire() - monitor.Time.Now()));
-                PeriodWork periodWork = new(work, grace, options.Strict, monitor.Time, unobservedError)
-                {
-                    Owner = monitor,
-                    Monitor = options.Strict ? null : monitor,
-                    ExitDelay = ExitDelay,
-                    HasDefaultGrace = options.HasDefaultGrace,
-                    DefaultGraceFor = options.FitsGrace ? options.GraceFor : null,
-                };
+                PeriodWork periodWork = CreateWork(period);
                 WorkOutcome outcome = await periodWork.RunAsync(period, cancellationToken).ConfigureAwait(false);
                 if (outcome == WorkOutcome.Finished)
                 {
@@ -58,6 +50,31 @@ internal sealed class QuorateRunner(
                 }
             }
         }
+    }
+
+    private PeriodWork CreateWork(IActingPeriod period)
+    {
+        // A fake can get a lease at any time.
+        bool isStrict = options.Strict ?? monitor.IsLeased;
+        options.Validate(isLeased: isStrict);
+
+        TimeSpan? least = period.MinRemaining;
+        TimeSpan grace = isStrict ? options.GraceFor(least) : options.Grace;
+        bool fitsGrace = isStrict && options.HasDefaultGrace;
+        if (fitsGrace && least is not null)
+        {
+            ReportDefaultGrace?.Invoke(grace);
+        }
+
+        return new(work, grace, isStrict, monitor.Time, unobservedError)
+        {
+            Owner = monitor,
+            Monitor = isStrict ? null : monitor,
+            ExitDelay = ExitDelay,
+            HasDefaultGrace = options.HasDefaultGrace,
+            DefaultGraceFor = fitsGrace ? options.GraceFor : null,
+            Advice = isStrict ? " " + RunWhileQuorateOptions.HowToOutlastLease : "",
+        };
     }
 
     // Waits until the node has been quorate for the settle time, or is not any more.
@@ -78,6 +95,9 @@ internal sealed class QuorateRunner(
 internal interface IQuoratePeriods : IQuorumMonitor
 {
     TimeProvider Time { get; }
+
+    // Whether work is strict by default.
+    bool IsLeased { get; }
 
     // The present one, and when it began. Null while the node is not quorate.
     (IActingPeriod Period, Moment Began)? Period { get; }

@@ -168,6 +168,6 @@ internal sealed class WorkWatcher : IDisposable
             + (isStarved && MonitorClock.IsReal(_work.Time)
                 ? "The thread pool is starved, so the work may have had no thread on which to end. Find the code "
                 + "that blocks threads of the pool."
-                : "Make the work end sooner when its cancellation token is cancelled.");
+                : "Make the work end sooner when its cancellation token is cancelled." + _work.Advice);
     }
 }

@@ -10,11 +10,10 @@ internal static class SettingsPages
     {
         RunWhileQuorateOptions options = new()
         {
-            Strict = section.GetValue("Strict", false),
+            Strict = section.GetValue<bool?>("Strict"),
             Restart = section.GetValue("Restart", true),
         };
 
-        // Leave Grace unset if its key is missing, so that it is fitted to the lease.
         return section.GetValue<TimeSpan?>("Grace") is { } grace ? options with { Grace = grace } : options;
     }
 }

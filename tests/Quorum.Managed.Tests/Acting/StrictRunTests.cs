@@ -17,14 +17,58 @@ public sealed class StrictRunTests : MonitorFixture
             Throws.ArgumentException.With.Message.Contains("leased"));
 
     [Test]
-    public async Task A_grace_that_does_not_fit_the_lease_is_refused_with_the_numbers()
+    public async Task A_grace_that_does_not_fit_the_lease_is_refused_with_the_numbers_and_both_ways_out()
     {
         await using QuorumMonitor monitor = await StartAsync();
         Assert.That(
             async () => await monitor
-                .RunWhileQuorateAsync(_ => Task.CompletedTask, new() { Strict = true, Grace = TimeSpan.FromSeconds(10) })
+                .RunWhileQuorateAsync(_ => Task.CompletedTask, new() { Grace = TimeSpan.FromSeconds(10) })
                 .WaitAsync(Bound),
-            Throws.InvalidOperationException.With.Message.Contains("10.0 s").And.Message.Contains("1.9 s"));
+            Throws.InvalidOperationException.With.Message.Contains("10.0 s").And.Message.Contains("1.9 s")
+                .And.Message.Contains("Use a shorter grace").And.Message.Contains("Strict = false"));
+    }
+
+    [Test]
+    public async Task An_infinite_grace_is_refused_at_the_call()
+    {
+        await using QuorumMonitor monitor = StartMonitor(Step);
+        RunWhileQuorateOptions options = new() { Grace = Timeout.InfiniteTimeSpan };
+        Assert.That(
+            void () => _ = monitor.RunWhileQuorateAsync(_ => Task.CompletedTask, options),
+            Throws.ArgumentException.With.Message.Contains("finite").And.Message.Contains("Strict = false"));
+    }
+
+    [Test]
+    public async Task Work_that_is_not_strict_may_have_a_grace_longer_than_the_lease()
+    {
+        await using QuorumMonitor monitor = await StartAsync();
+        RunWhileQuorateOptions options = new() { Strict = false, Grace = TimeSpan.FromSeconds(10) };
+        Assert.That(await monitor.RunWhileQuorateAsync(_ => Task.CompletedTask, options).WaitAsync(Bound));
+    }
+
+    [Test]
+    public async Task Work_without_options_is_told_to_stop_while_the_lease_still_runs()
+    {
+        await using QuorumMonitor monitor = await StartAsync();
+        TaskCompletionSource<CancellationToken> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using CancellationTokenSource end = new();
+        Task<bool> run = monitor.RunWhileQuorateAsync(
+            lost =>
+            {
+                started.SetResult(lost);
+                return Task.Delay(Timeout.Infinite, lost);
+            },
+            cancellationToken: end.Token);
+        CancellationToken lost = await started.Task.WaitAsync(Bound);
+        while (monitor.LeaseRemaining > TimeSpan.FromSeconds(0.9))
+        {
+            await PassStepAsync(proofs: false);
+        }
+
+        await Wait.UntilAsync(() => lost.IsCancellationRequested, "the cancellation");
+        Assert.That(monitor.Current.IsQuorate);
+        await end.CancelAsync();
+        await Assert.ThatAsync(() => run.WaitAsync(Bound), Throws.InstanceOf<OperationCanceledException>());
     }
 
     [Test]
@@ -49,7 +93,7 @@ public sealed class StrictRunTests : MonitorFixture
                 started.SetResult();
                 await stopped.Task;
             },
-            new() { Strict = true, Grace = Grace, Restart = false });
+            new() { Grace = Grace, Restart = false });
         await started.Task.WaitAsync(Bound);
 
         // While the lease is renewed, the work goes on.
