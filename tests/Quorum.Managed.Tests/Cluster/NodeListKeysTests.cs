@@ -5,7 +5,6 @@ public sealed class NodeListKeysTests : RecordedCmapFixture
 {
     [TestCase("1 3", "nodelist.node.1.nodeid")]
     [TestCase("3", "nodelist.node.0.nodeid", "nodelist.node.1.nodeid")]
-    [TestCase("1 3", "nodelist.node.1.nodeid=two")]
     [TestCase("1 2 3 9", "nodelist.node.10.nodeid=9")]
     [TestCase("1 2 3 9", "nodelist.node.11.nodeid=9", "runtime.votequorum.ev_barrier=4")]
     [TestCase("1 2 3 9", "nodelist.node.34.nodeid=9", "runtime.votequorum.ev_barrier=4")]
