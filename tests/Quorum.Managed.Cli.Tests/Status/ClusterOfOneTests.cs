@@ -58,6 +58,17 @@ public sealed class ClusterOfOneTests
         Assert.That((await StatusAsync(simulator)).Out, Does.StartWith("quorate      no").And.Not.Contain(Words));
     }
 
+    [Test]
+    public async Task Cluster_of_the_package_is_unknown_and_names_the_cure([Values("check", "status")] string command)
+    {
+        await using QuorumSimulator simulator = QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(1) });
+        simulator.SetKey("totem.cluster_name", CmapValue.Of("debian"));
+        simulator.SetKey("nodelist.node.0.ring0_addr", CmapValue.Of("127.0.0.1"));
+        CommandRun run = await CommandRun.InvokeAsync(command, "--endpoint", simulator.Endpoint);
+        Assert.That(run.ExitCode, Is.EqualTo(2));
+        Assert.That(run.Out + run.Error, Does.Contain("that its package starts").And.Not.Contain("majority"));
+    }
+
     // corosync accepts a list that lacks members, and even one that lacks the node itself.
     [TestCase(2, false)]
     [TestCase(1, true)]

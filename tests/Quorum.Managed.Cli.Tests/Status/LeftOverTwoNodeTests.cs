@@ -19,6 +19,16 @@ public sealed class LeftOverTwoNodeTests
     }
 
     [Test]
+    public async Task Unreadable_two_node_is_not_taken_for_none([Values("check", "status")] string command)
+    {
+        await using QuorumSimulator simulator = CutOff(3);
+        simulator.SetKey("quorum.two_node", CmapValue.Of("yes"));
+        CommandRun run = await AskAsync(simulator, command);
+        Assert.That(run.ExitCode, Is.EqualTo(2));
+        Assert.That(run.Error, Does.Contain("quorum.two_node has an unexpected value"));
+    }
+
+    [Test]
     public async Task Check_without_gives_no_forecast_for_a_minority()
     {
         await using QuorumSimulator simulator = CutOff(3);
