@@ -63,6 +63,11 @@ internal sealed partial class LongPollingHub(RequestDelegate hub, Func<HttpConte
         return delete;
     }
 
+    // SignalR answers 202, or 400 for another transport, or 404 if the connection has already ended. Its content type
+    // tells these answers from a filter's, which has a charset or no text.
+    private static bool IsAnswerOfSignalR(HttpResponse response) =>
+        response is { StatusCode: 202 or 400 or 404, ContentType: "text/plain" };
+
     [LoggerMessage(2, LogLevel.Warning, "A connection of {Endpoint} could not be closed at the loss of quorum")]
     private static partial void NotClosed(ILogger logger, Exception exception, string? endpoint);
 
@@ -117,6 +122,12 @@ internal sealed partial class LongPollingHub(RequestDelegate hub, Func<HttpConte
             {
                 delete.RequestServices = scope.ServiceProvider;
                 await hub(delete).ConfigureAwait(false);
+                if (!IsAnswerOfSignalR(delete.Response))
+                {
+                    throw new InvalidOperationException(
+                        $"The DELETE request that closes the connection got the status {delete.Response.StatusCode}. "
+                        + "Let the hub's endpoint filters pass it. It has the last poll's user, items and headers.");
+                }
             }
             catch (Exception e)
             {

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 using Quorum.Managed.AspNetCore;
 using Quorum.Managed.Testing;
@@ -31,7 +32,15 @@ public sealed class LongPollingTests : IDisposable
     private readonly TaskCompletionSource<CancellationToken> _working =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly FakeLogCollector _logs = new();
+
     private int _polls;
+
+    // What an endpoint filter answers to the request that closes a connection. Null lets it pass.
+    private IResult? _refusal;
+
+    private IEnumerable<FakeLogRecord> NotClosed =>
+        _logs.GetSnapshot().Where(static line => line.Id.Name == "NotClosed");
 
     public enum Access
     {
@@ -57,6 +66,21 @@ public sealed class LongPollingTests : IDisposable
         await Wait.UntilAsync(() => work.IsCancellationRequested, "the end of the method");
         using HttpResponseMessage response = await Wait.ForAsync(poll);
         Assert.That(response.StatusCode, Is.EqualTo(HttpStatusCode.ServiceUnavailable));
+        Assert.That(NotClosed, Is.Empty);
+    }
+
+    [Test]
+    public async Task Refused_close_is_logged([Values(200, 400, 403, 404)] int status, [Values] bool hasText)
+    {
+        _refusal = hasText ? Results.Text("no", statusCode: status) : Results.StatusCode(status);
+        await using WebApplication app = await StartAsync(Access.Anonymous);
+        using HttpClient client = ClientOf(app);
+        _ = await ConnectAsync(client);
+
+        _monitor.SetInquorate();
+
+        await Wait.UntilAsync(() => NotClosed.Any(), "the warning");
+        Assert.That(NotClosed.First().Exception?.Message, Does.Contain($"{status}"));
     }
 
     // The cut that ends quorum can also keep the client from polling again.
@@ -181,6 +205,7 @@ public sealed class LongPollingTests : IDisposable
         return WebServer.StartAsync(_monitor, Map, services =>
         {
             services.AddSingleton(_working).AddAuthorization();
+            services.AddSingleton<ILoggerProvider>(new FakeLoggerProvider(_logs));
             services.AddAuthentication(UserHeader)
                 .AddScheme<AuthenticationSchemeOptions, HeaderLogin>(UserHeader, null);
             services.AddSignalR(static hubs =>
@@ -205,6 +230,11 @@ public sealed class LongPollingTests : IDisposable
                     && !(context.Request.Headers.ContainsKey(UserHeader) && context.User.Claims.Any()))
                 {
                     return ValueTask.FromResult<object?>(Results.Unauthorized());
+                }
+
+                if (_refusal is not null && HttpMethods.IsDelete(context.Request.Method))
+                {
+                    return ValueTask.FromResult<object?>(_refusal);
                 }
 
                 Interlocked.Add(ref _polls, HttpMethods.IsGet(context.Request.Method) ? 1 : 0);
