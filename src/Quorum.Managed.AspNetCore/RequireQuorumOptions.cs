@@ -1,4 +1,7 @@
 using System.ComponentModel;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Configuration;
 
 namespace Quorum.Managed.AspNetCore;
@@ -36,7 +39,7 @@ public sealed record RequireQuorumOptions
 
     // A null in the configuration must not turn the option off: BoundOptions.cs in Quorum.Managed.
     /// <summary>Only for .NET's configuration binder. Use <see cref="CancelOnLoss"/>.</summary>
-    [ConfigurationKeyName(nameof(CancelOnLoss)), EditorBrowsable(EditorBrowsableState.Never)]
+    [ConfigurationKeyName(nameof(CancelOnLoss)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
     public bool? BoundCancelOnLoss { get => null; init => CancelOnLoss = value ?? CancelOnLoss; }
 
     internal void Validate()
@@ -45,5 +48,13 @@ public sealed record RequireQuorumOptions
         {
             throw new ArgumentOutOfRangeException(nameof(RetryAfter), RetryAfter, "Must be between 1 s and a day.");
         }
+    }
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        _ = builder.Append(
+            CultureInfo.InvariantCulture,
+            $"RetryAfter = {RetryAfter}, CancelOnLoss = {CancelOnLoss}, ServiceKey = {ServiceKey}");
+        return true;
     }
 }

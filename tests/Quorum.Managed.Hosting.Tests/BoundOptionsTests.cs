@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Quorum.Managed.AspNetCore;
 using Quorum.Managed.Ipc;
@@ -71,6 +72,28 @@ public sealed class BoundOptionsTests
         ReadNull("Assurance").Bind(settings);
         Assert.That(settings.Assurance, Is.EqualTo(QuorumAssurance.Leased));
     }
+
+    [TestCase(typeof(QuorumMonitorOptions))]
+    [TestCase(typeof(QuorumConnectionOptions))]
+    [TestCase(typeof(RunWhileQuorateOptions))]
+    [TestCase(typeof(LeaderElectionOptions))]
+    [TestCase(typeof(RunWhileLeaderOptions))]
+    [TestCase(typeof(RequireQuorumOptions))]
+    public void Text_has_each_option_and_no_property_of_the_binder(Type type)
+    {
+        string text = Activator.CreateInstance(type)!.ToString()!;
+        Assert.That(text, Does.Not.Contain("Bound"));
+        foreach (PropertyInfo option in type.GetProperties().Where(IsOption))
+        {
+            Assert.That(text, Does.Contain($" {option.Name} = "));
+        }
+    }
+
+    [TestCaseSource(nameof(Types))]
+    public void Json_has_no_property_of_the_binder(Type type) => Assert.That(
+        JsonSerializerOptions.Default.GetTypeInfo(type).Properties
+            .Where(static each => each.Get is not null).Select(static each => each.Name),
+        Has.None.StartWith("Bound"));
 
     [Test]
     public void Binding_a_monitor_changes_no_other_options()
