@@ -6,6 +6,7 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+builder.Services.AddSystemd(); // Tells systemd when the host has started. Elsewhere it does nothing.
 // With Pacemaker, add a second argument: settings => settings.Source = LeaderSource.Pacemaker
 builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<Invoices>();

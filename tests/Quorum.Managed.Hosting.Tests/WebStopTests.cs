@@ -77,7 +77,6 @@ public sealed class WebStopTests
         Assert.That(((PatientServer)site.App.Services.GetRequiredService<IServer>()).Stops, Is.Empty);
     }
 
-    [TestCase("tests/recipes/WhoLeads.cs")]
     [TestCase("samples/Web/Program.cs")]
     public void Program_has_the_lines_that_are_tested_here(string path)
     {

@@ -5,6 +5,7 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+builder.Services.AddSystemd();
 string url = builder.Configuration.GetConnectionString("Nats") ?? throw new("ConnectionStrings__Nats is not set.");
 if (args.Any(argument => argument.Trim().Equals("create", StringComparison.OrdinalIgnoreCase)))
 {
@@ -26,7 +27,7 @@ if (args.Any(argument => argument.Trim().Equals("create", StringComparison.Ordin
     return;
 }
 
-builder.Services.AddLeaderElection("billing", settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<Orders>(services, url));
 await builder.Build().RunAsync();
 

@@ -4,7 +4,8 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddLeaderElection("billing", settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddSystemd();
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<DailyReport>();
 await builder.Build().RunAsync();
 

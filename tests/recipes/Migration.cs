@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+builder.Services.AddSystemd();
 builder.Services.AddDbContext<BillingContext>(
     options => options.UseNpgsql(builder.Configuration.GetConnectionString("Billing")));
 IHost host = builder.Build();

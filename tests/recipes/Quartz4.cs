@@ -3,8 +3,9 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+builder.Services.AddSystemd();
 builder.Services.AddQuartz(); // No jobs here, and no AddQuartzHostedService: those would run on every node.
-builder.Services.AddLeaderElection("billing", settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<Scheduler>();
 await builder.Build().RunAsync();
 

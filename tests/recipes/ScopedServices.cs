@@ -2,8 +2,9 @@ using Quorum.Managed;
 using Quorum.Managed.Hosting;
 
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
+builder.Services.AddSystemd();
 builder.Services.AddScoped<InvoiceWriter>();
-builder.Services.AddLeaderElection("billing", settings => settings.LeaseDuration = TimeSpan.FromSeconds(15));
+builder.Services.AddLeaderElection("billing");
 builder.Services.AddHostedService<Invoices>();
 await builder.Build().RunAsync();
 

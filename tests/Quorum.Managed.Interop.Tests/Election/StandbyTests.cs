@@ -11,19 +11,18 @@ public sealed class StandbyTests : CorosyncFixture
     private const int Stop = 19;
     private const int Continue = 18;
 
-    // The recipes run on node 1, which leads. Whatever would stop the leader is only printed, and a pause of a recipe
-    // lasts until the test writes a line. The other nodes are skipped, and so is the check of the votes.
+    // The recipes run on node 1, which leads. Whatever would stop the leader is only printed. The other nodes are
+    // skipped, and so is the check of the votes. A recipe that gives up prints "ends".
     private const string Stubs = """
-        program=$0
-        quorum() { [ "$1" = check ] || "$program" "$@" --timeout 1m; }
+        program=$0 limit=$1
+        exec 2>&1
+        trap 'echo ends' EXIT
+        quorum() { [ "$1" = check ] || "$program" "${@/%[0-9]m/$limit}"; }
         systemctl() { echo "takes the leader down"; exit; }
-        sleep() { echo waits; read -r; }
         ssh() {
             case "$1 $2" in
-                "node1 quorum") "${@:2}" ;;
                 "node1 cat") echo boot ;;
-                node1*) systemctl ;;
-                *quorum) echo '{"local":false}' ;;
+                node1*) eval "${*:2}" ;;
             esac
         }
 
@@ -36,7 +35,6 @@ public sealed class StandbyTests : CorosyncFixture
     [SetUp]
     public async Task StartAsync()
     {
-        Requirement.Check(Corosync.IsInstalled("jq") ? null : "not installed: jq", Assert.Ignore, Assert.Fail);
         _folder = Directory.CreateTempSubdirectory("quorum-standby-").FullName;
 
         // Each node keeps the election's file in a /dev/shm of its own.
@@ -64,9 +62,9 @@ public sealed class StandbyTests : CorosyncFixture
     [Test]
     public async Task Recipes_take_the_leader_down_only_if_a_standby_answers()
     {
-        string reboot = Block("docs/maintenance.md", "## Take the leader's node down");
-        string[] loops =
+        string[] recipes =
         [
+            Block("docs/maintenance.md", "## Take the leader's node down"),
             Block("docs/leader.md", "## Deploy a new version"),
             Block("docs/maintenance.md", "## Restart all nodes"),
         ];
@@ -84,23 +82,18 @@ public sealed class StandbyTests : CorosyncFixture
         await AssertRecipesRefuseAsync();
 
         standby.Signal(Continue);
-        foreach (string recipe in (string[])[$"until {reboot.TrimEnd()}; do sleep; done", .. loops])
+        foreach (string recipe in recipes)
         {
-            await using NodeProcess run = Start(recipe);
-            using CancellationTokenSource limit = new(Wait.Bound);
-            while (await NextStepAsync(run) == "waits")
-            {
-                Assert.That(limit.IsCancellationRequested, Is.False, recipe);
-                await run.WriteLineAsync("");
-            }
+            await using NodeProcess run = Start(recipe, limit: "5m");
+            Assert.That(await NextStepAsync(run), Is.EqualTo("takes the leader down"), recipe);
         }
 
         async Task AssertRecipesRefuseAsync()
         {
-            foreach (string recipe in (string[])[$"{reboot.TrimEnd()} || sleep", .. loops])
+            foreach (string recipe in recipes)
             {
-                await using NodeProcess run = Start(recipe);
-                Assert.That(await NextStepAsync(run), Is.EqualTo("waits"), recipe);
+                await using NodeProcess run = Start(recipe, limit: "3s");
+                Assert.That(await NextStepAsync(run), Is.EqualTo("ends"), recipe);
             }
         }
     }
@@ -140,12 +133,14 @@ public sealed class StandbyTests : CorosyncFixture
         .Split($"\n{heading}\n")[1].Split("```bash\n")[1].Split("```")[0];
 
     private static Task<string> NextStepAsync(NodeProcess recipe) =>
-        recipe.ReadUntilAsync(static line => line is "waits" or "takes the leader down", Wait.Bound);
+        recipe.ReadUntilAsync(static line => line is "ends" or "takes the leader down", Wait.Bound);
 
     private static Task<GatewayAnswer> UntilStandbysAsync(GatewayProcess gateway, int count) => gateway.GetUntilAsync(
         "/status", answer => answer.Body.Contains($"\"standbys\":{count}", StringComparison.Ordinal), "the standbys");
 
-    private NodeProcess Start(string recipe) => _cluster.Node(1).Start("bash", "-c", Stubs + recipe, QuorumCli.Program);
+    // limit: in place of the recipe's own --timeout.
+    private NodeProcess Start(string recipe, string limit) =>
+        _cluster.Node(1).Start("bash", "-c", Stubs + recipe, QuorumCli.Program, limit);
 
     private Task<GatewayProcess> StartGatewayAsync(int node) =>
         NodeGateway.StartAsync(_cluster, node, _folder, "--leader", "billing", "--max-staleness", "1m");
@@ -153,8 +148,7 @@ public sealed class StandbyTests : CorosyncFixture
     private NodeProcess StartCandidate(int node)
     {
         _candidates.Add(_cluster.Node(node).StartUrgent(
-            QuorumCli.Program, "exec", "--restart", "--leader", "billing", "--lease-duration", "15s", "--",
-            "sleep", "infinity"));
+            QuorumCli.Program, "exec", "--restart", "--leader", "billing", "--", "sleep", "infinity"));
         return _candidates[^1];
     }
 

@@ -10,9 +10,11 @@ namespace Quorum.Managed.Interop.Tests.Jobs;
 /// </summary>
 internal sealed class RecipeBuilds : IDisposable
 {
+    private const string Hosting = "Microsoft.Extensions.Hosting";
+
     // The template's package, and the only other one that Quorum.Managed.Hosting brings. ASP.NET Core has both.
     private static readonly (string Name, string Version)[] WorkerPackages =
-        [("Microsoft.Extensions.Hosting", "11.0.1"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "11.0.1")];
+        [(Hosting, "11.0.1"), ("Microsoft.Extensions.Diagnostics.HealthChecks", "11.0.1")];
 
     private static readonly string Sources = Path.Combine(Repository.Root, "tests/recipes");
 
@@ -45,6 +47,7 @@ internal sealed class RecipeBuilds : IDisposable
         bool isWeb = program == "WhoLeads";
         // The scoped service stands for one that uses a database.
         IEnumerable<string> packages = (isWeb ? [] : WorkerPackages)
+            .UnionBy(RecipePage.CommonPackages.Where(each => !isWeb || each.Name != Hosting), static each => each.Name)
             .Concat(RecipePage.PackagesOf(program == "ScopedServices" ? "DailyJob" : program))
             .Select(static package => $"""<PackageReference Include="{package.Name}" Version="{package.Version}" />""");
         return $"""

@@ -20,6 +20,10 @@ internal static partial class RecipePage
     public static IEnumerable<string> Variables => Lines("export ").Distinct(StringComparer.Ordinal)
         .Select(static line => line["export ".Length..].Replace("'", "", StringComparison.Ordinal));
 
+    /// <summary>The packages that the page adds to every project, except our own.</summary>
+    public static IEnumerable<(string Name, string Version)> CommonPackages =>
+        PackagesOf("Work").Where(static package => package.Version != "VERSION");
+
     /// <summary>The lines that begin with a text.</summary>
     public static IEnumerable<string> Lines(string start) =>
         Text.Split('\n').Where(line => line.StartsWith(start, StringComparison.Ordinal));
@@ -34,7 +38,7 @@ internal static partial class RecipePage
     public static IEnumerable<(string Name, string Version)> PackagesOf(string program)
     {
         string before = Text[..Text.IndexOf($"<!-- tests/recipes/{program}.cs -->", StringComparison.Ordinal)];
-        return AddedPackage().Matches(before[before.LastIndexOf("\n#", StringComparison.Ordinal)..])
+        return AddedPackage().Matches(before[(before.LastIndexOf("\n#", StringComparison.Ordinal) + 1)..])
             .Select(static line => (line.Groups["name"].Value, line.Groups["version"].Value));
     }
 

@@ -49,6 +49,9 @@ def make_dotnet_images():
     try:
         [node] = cluster.boot(1, packages=())
         project = shutil.copytree(sample, cluster.shared / "project")
+        # The Dockerfile also needs the ReadyToRun compiler.
+        builds.run("dotnet", "restore", project, "--use-current-runtime", "-p:PublishReadyToRun=true",
+                   "--packages", builds.PACKAGES, "-nodeReuse:false", timeout=None)
         (cluster.shared / "public").mkdir()
         for package in builds.PACKAGES.glob("*/*/*.nupkg"):
             if not package.name.startswith("quorum."):

@@ -50,7 +50,7 @@ def hand_over_in_each_step(program):
 def test_leader_of_pacemaker_finishes_in_each_step(cluster):
     cluster.boot()
     create_leader_resource(cluster)
-    program = Program(cluster, UNIT).enable(options("--leader-source pacemaker"))
+    program = Program(cluster, UNIT).enable(manual.leader_source("pacemaker"))
     hand_over_in_each_step(program)
 
     ssh = 'ssh() { tests/rigs/nodes/machines on "${1#node}" sh -c "${*:2}"; }\n'
@@ -159,7 +159,7 @@ def test_quorum_device_outlasts_the_programs_that_need_its_vote(cluster):
 
 def test_elected_leader_does_not_depend_on_pacemaker(cluster):
     cluster.boot()
-    program = Program(cluster, UNIT, stop_time=3).enable(manual.lease_duration())
+    program = Program(cluster, UNIT, stop_time=3).enable(manual.leader_source("election"))
     with program.undisturbed():
         program.leader().upgrade("pacemaker")
         cluster.start_pacemaker()
@@ -237,7 +237,7 @@ def test_postgresql_needs_no_recovery_and_loses_no_row(cluster):
     first.run(f"{postgres}/initdb --no-sync /shared/data; echo host all all samenet trust >>/shared/data/pg_hba.conf")
     for node in cluster.nodes:
         node.write("/usr/local/bin/database", f"#!/bin/sh\nexec {postgres}/postgres -D /shared/data -h '*'\n", 755)
-        node.edit(unit, manual.lease_duration() + manual.block("docs/systemd.md", "KillSignal="))
+        node.edit(unit, manual.block("docs/systemd.md", "KillSignal="))
         node.run(f"systemctl enable --now {unit}")
     first.until(f"{psql} -c 'create table confirmed (id uuid)'")
     # Each node has a client that keeps its connection open.

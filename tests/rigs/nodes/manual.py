@@ -20,9 +20,9 @@ def span(page, words):
     return _only(re.findall(r"`([^`\n]+)`", (REPOSITORY / page).read_text()), page, words)
 
 
-def lease_duration():
-    """The lines that give quorum-leader@ a lease duration and nothing else."""
-    return block("docs/systemd.md", '--lease-duration 15s"')
+def leader_source(source):
+    """The lines that give quorum-leader@ a source and nothing else."""
+    return block("docs/systemd.md", '--leader-source pacemaker"').replace("pacemaker", source)
 
 
 def _only(texts, page, words):

@@ -42,7 +42,7 @@ def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_
             pcs constraint location NAME avoids node2 node3; pcs resource enable NAME"""
 
     exec_ = "systemd-run quorum exec --restart"
-    elected = manual.lease_duration()
+    elected = manual.leader_source("election")
     leased = {
         "strict": "systemctl start quorum-exec@NAME",
         "notify": "systemctl start quorum-notify@NAME",
@@ -72,7 +72,7 @@ def test_each_advised_way_ends_a_program_that_ignores_sigterm_on_a_node_that_is_
     until(lambda: other.run(running(leased | live)).split() == [*(leased | live)], "all programs run")
     leaders = {"leader", "sigint"}
     for name in leaders:
-        other.run(f"systemd-run quorum exec --leader deaf-{name} --lease-duration 15s -- "
+        other.run(f"systemd-run quorum exec --leader deaf-{name} --leader-source election -- "
                   f"flock --nonblock /shared/{name} touch /root/{name}-was-alone")
     node.machine("cut")
     # The other side may act as soon as it has its ring.
@@ -135,7 +135,8 @@ def install_units_with_the_recipe_for_data(cluster, more_lines=""):
     for unit in units[:-1]:
         node.edit(unit, manual.block("docs/systemd.md", "After=srv-billing.mount") + more_lines)
     sample = re.sub(r"^#(?=\w+=)", "", (REPOSITORY / "samples/Leader/billing.service").read_text(), flags=re.MULTILINE)
-    node.write("/etc/systemd/system/billing.service", sample + more_lines)
+    # This program is a script, whose child tells systemd that it is ready.
+    node.write("/etc/systemd/system/billing.service", sample + "[Service]\nNotifyAccess=all\n" + more_lines)
     node.run("useradd --system billing; chmod 666 /shared/billing.log")
     node.run("install -D /usr/local/bin/billing /opt/billing/Leader")
     node.run(f"systemctl enable {UNITS_WITH_DATA}")
@@ -178,11 +179,8 @@ def test_units_with_the_recipe_for_data_wait_at_an_automount(cluster):
 
 def test_cron_job_runs_on_the_leader_alone(cluster):
     cluster.boot()
-    before, after = manual.block("docs/exec.md", "@cron-leader").split("systemctl edit quorum-leader@cron-leader")
     for node in cluster.nodes:
-        node.run(before)
-        node.edit("quorum-leader@cron-leader", manual.lease_duration())
-        node.run(after)
+        node.run(manual.block("docs/exec.md", "@cron-leader"))
         node.write("/usr/local/bin/backup.sh", "#!/bin/sh\nhostname >>/shared/backup.log\n", 755)
         node.write("/etc/cron.d/backup", manual.block("docs/exec.md", "0 3 * * *").replace("0 3", "* *"))
     cluster.nodes[0].until("test -s /shared/backup.log")

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import builds
 import container_cases
+import deployment_cases
 import images
 import maintenance_cases
 import new_node_cases
@@ -51,8 +52,8 @@ def cases_of(module):
 def main(words):
     # Only Debian 13 has the engines.
     modules = [container_cases] if os.environ["RELEASE"] == "trixie" else []
-    cases = dict(case for module in (*modules, maintenance_cases, new_node_cases, package_cases, recipe_cases)
-                 for case in cases_of(module))
+    modules += [maintenance_cases, deployment_cases, new_node_cases, package_cases, recipe_cases]
+    cases = dict(case for module in modules for case in cases_of(module))
     wanted = [word for word in words if not word.startswith("!")] or [""]
     unwanted = [word[1:] for word in words if word.startswith("!")]
     for word in wanted + unwanted:
