@@ -79,7 +79,8 @@ class Container(Program):
         dockerfile = self.files / "Dockerfile"
         if variant == "pacemaker":
             option = manual.span(PAGE, "--leader-source")
-            dockerfile.write_text(dockerfile.read_text().replace('"--leader=billing",', f'"--leader=billing","{option}",'))
+            leader = '"--leader=billing",'
+            dockerfile.write_text(dockerfile.read_text().replace(leader, f'{leader}"{option}",'))
         commands = manual.block("samples/Container/README.md", "docker build").replace("docker", self.engine)
         self.cluster.everywhere("cd /shared/files\n" + commands)
         return self
