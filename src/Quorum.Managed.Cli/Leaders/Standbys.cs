@@ -22,7 +22,7 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
     // gives that as its reason to wait, but would lead as soon as the resource moved.
     public NamedProcess? Successor => Processes.FirstOrDefault(one =>
         IsStandby(one) && one.Member.NodeId != Leader.NodeId
-        && one.Process.Answer is { } answer && (answer.Reason is null || !ProgramLeads));
+        && one.Process.Answer is { IsBusy: false } answer && (answer.Reason is null || !ProgramLeads));
 
     // A summary, and then a line for each other process that wants to lead, or may want to.
     public IEnumerable<string> Lines => Processes
@@ -57,8 +57,8 @@ internal sealed record Standbys(LeaderInfo Leader, IReadOnlyList<NamedProcess> P
             : process.HasPacemakersTerm);
 
     // A candidate that has another source than the leader does not follow it.
-    private bool IsStandby(NamedProcess one) =>
-        one.Process.Role == ElectionRole.Candidate && one.Process.Elects == IsElected;
+    private bool IsStandby(NamedProcess one) => one.Process.Role == ElectionRole.Candidate
+        && (IsElected ? one.Process.Elects : one.Process is { Elects: false, Answer: not { IgnoresPacemaker: true } });
 
     // Pacemaker's standbys are in no group of their own, so only their answers tell them from observers.
     private bool MayBeStandby(NamedProcess one) => !IsElected && one.Process is { Role: null, HasAnswered: false };

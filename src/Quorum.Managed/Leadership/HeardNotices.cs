@@ -116,7 +116,9 @@ internal sealed class HeardNotices : IDisposable
                     TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
             }
 
-            Heard? best = _heard.MaxBy(static one => (one.Notice.Token, one.Notice.Value is not null));
+            // Beside an elected leader, no process leads on the node that Pacemaker has chosen.
+            Heard? best = _heard.MaxBy(static one =>
+                (one.Notice.Source == LeaderSource.Election, one.Notice.Token, one.Notice.Value is not null));
             _isIdle = best is not null
                 && _heard.TrueForAll(one => one.Notice.IsIdle || one.Notice.Token < best.Notice.Token);
             LeaderInfo? leader = best is null ? null : InfoOf(best.Sender.NodeId, best.Notice);

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Quorum.Managed.Protocol;
 
 namespace Quorum.Managed;
 
 // Finds the elections of a cluster, and asks once who leads in each. Whatever cannot be asked throws QuorumException,
 // so that null always means that no leader has answered.
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
 internal sealed class LeaderList(
     CpgConnectionOptions options,
     ClusterConfiguration configuration,
@@ -13,6 +15,10 @@ internal sealed class LeaderList(
     TimeSpan detailTimeout,
     TimeProvider time)
 {
+    // Each open board takes files of corosync, which has 1,024 under systemd. A board without a leader is open for a
+    // second, so the command still gets through more than a hundred such elections within its default timeout.
+    public const int MostOpenBoards = 64;
+
     // A leader answers a process that joins its board within milliseconds, unless the ring changes.
     private static readonly TimeSpan UsualAnswerTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerTimeout = LeaderBoard.AnswerTimeout;
@@ -20,6 +26,9 @@ internal sealed class LeaderList(
     // How long the processes beside a leader get to answer. A healthy one takes milliseconds, and a suspended one
     // delays each question by this time.
     private static readonly TimeSpan RoleTimeout = TimeSpan.FromMilliseconds(250);
+
+    // How much longer a candidate gets that waits for its thread pool, so that a backlog of a moment does not count.
+    private static readonly TimeSpan PoolTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, ElectionProcess[]?> _processes = new(StringComparer.Ordinal);
 
@@ -40,15 +49,11 @@ internal sealed class LeaderList(
     // Once this is cancelled, AskAsync returns a leader without the processes beside it.
     public CancellationToken NoTimeForRoles { get; set; }
 
+    // Has a place for each board that may be open. Several lists can share it.
+    public SemaphoreSlim OpenBoards { get; set; } = new(MostOpenBoards);
+
     // Empty without AsksRoles. Null if AskAsync has found a leader, and then could not list the processes.
     public IReadOnlyList<ElectionProcess>? ProcessesOf(string election) => _processes.GetValueOrDefault(election, []);
-
-    public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
-        CorosyncConnectionOptions connection, CancellationToken cancellationToken)
-    {
-        LeaderList list = await FindAsync(connection, TimeProvider.System, cancellationToken).ConfigureAwait(false);
-        return await list.AskAsync(list.Elections, cancellationToken).ConfigureAwait(false);
-    }
 
     // Finds the elections by Pacemaker's keys and by the names of corosync's groups. Joins no group.
     public static async Task<LeaderList> FindAsync(
@@ -89,7 +94,8 @@ internal sealed class LeaderList(
         }
     }
 
-    // Connects for one election after the other, so that corosync is not flooded, and waits for all answers together.
+    // Joins one board after the other, and waits for the answers together. A join waits while corosync forms a ring, so
+    // a question opens only one more connection during that time.
     public async Task<IReadOnlyDictionary<string, LeaderInfo?>> AskAsync(
         IEnumerable<string> elections, CancellationToken cancellationToken)
     {
@@ -98,8 +104,7 @@ internal sealed class LeaderList(
         {
             foreach (string name in elections)
             {
-                CpgConnection board =
-                    await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+                CpgConnection board = await OpenBoardAsync(name, cancellationToken).ConfigureAwait(false);
                 answers[name] = LeaderOfAsync(name, board, cancellationToken);
             }
         }
@@ -118,12 +123,34 @@ internal sealed class LeaderList(
         return leaders;
     }
 
-    // Joins the board of one election, and returns its leader; null if none answers. Disposes the connection.
+    private async Task<CpgConnection> OpenBoardAsync(string name, CancellationToken cancellationToken)
+    {
+        await OpenBoards.WaitAsync(cancellationToken).ConfigureAwait(false);
+        CpgConnection? board = null;
+        try
+        {
+            board = await CpgConnection.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+            await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
+            return board;
+        }
+        catch
+        {
+            await CloseBoardAsync(board).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task CloseBoardAsync(CpgConnection? board)
+    {
+        await (board?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        _ = OpenBoards.Release();
+    }
+
+    // Returns the leader of one election; null if none answers. Closes the board.
     private async Task<LeaderInfo?> LeaderOfAsync(string name, CpgConnection board, CancellationToken cancellationToken)
     {
-        await using (board.ConfigureAwait(false))
+        try
         {
-            await board.JoinAsync(ElectionGroups.Board(name), cancellationToken).ConfigureAwait(false);
             using LeaderQuestion question = new(name, board, configuration.Nodes, time, cancellationToken);
             LeaderInfo? leader = await FindLeaderAsync(name, question).ConfigureAwait(false);
             if (AsksRoles)
@@ -134,6 +161,10 @@ internal sealed class LeaderList(
             }
 
             return leader;
+        }
+        finally
+        {
+            await CloseBoardAsync(board).ConfigureAwait(false);
         }
     }
 
@@ -160,14 +191,19 @@ internal sealed class LeaderList(
             }
         }
 
-        // The process that has named the leader's node can leave during the wait for the value.
+        // The process that has named the leader's node can leave during the next wait.
         LeaderInfo? first = question.Leader;
-        if (question.MayLackValue)
+        bool hasCandidates = groups.Contains(ElectionGroups.Candidates(name), StringComparer.Ordinal);
+        if (!IsComplete())
         {
-            _ = await WaitAsync(question, () => !question.MayLackValue, Within(AnswerTimeout)).ConfigureAwait(false);
+            _ = await WaitAsync(question, IsComplete, Within(AnswerTimeout)).ConfigureAwait(false);
         }
 
         return question.Leader ?? first;
+
+        // If processes elect, their leader is the one that works, and it may answer after Pacemaker's node.
+        bool IsComplete() =>
+            !question.MayLackValue && !(hasCandidates && question.Leader is { Source: LeaderSource.Pacemaker });
     }
 
     // Null if corosync does not answer in time, because that must not cost the caller a leader that is known.
@@ -181,6 +217,12 @@ internal sealed class LeaderList(
             await question.AskRolesAsync(end.Token).ConfigureAwait(false);
             _ = await WaitAsync(question, () => question.HaveAllAnswered, Within(RoleTimeout * 2) / 2)
                 .ConfigureAwait(false);
+            if (question.IsAnyBusy)
+            {
+                _ = await question.ListenAsync(() => !question.IsAnyBusy, Within(PoolTimeout), end.Token)
+                    .ConfigureAwait(false);
+            }
+
             return await question.ListProcessesAsync(end.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is QuorumException or OperationCanceledException

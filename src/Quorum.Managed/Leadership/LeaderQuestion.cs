@@ -45,12 +45,14 @@ internal sealed class LeaderQuestion : IDisposable
 
     public bool HaveAllAnswered => _processes?.Values.All(static one => one.HasAnswered) == true;
 
+    public bool IsAnyBusy => _processes?.Values.Any(static one => one.Answer is { IsBusy: true }) == true;
+
     public void NameThisNode(LeaderKey key) => _heard.Read(
         new CpgMessage(_self, Notice.ToBytes(new Notice(LeaderSource.Pacemaker, key.Token, key.Since, null))));
 
-    // Returns false if the answer does not come in this time.
-    public Task<bool> ListenAsync(Func<bool> isAnswered, TimeSpan timeout) =>
-        ReadUntilAsync(_ => isAnswered(), timeout);
+    // Returns false if the answer does not come in this time, or before tooLate is cancelled.
+    public Task<bool> ListenAsync(Func<bool> isAnswered, TimeSpan timeout, CancellationToken tooLate = default) =>
+        ReadUntilAsync(_ => isAnswered(), timeout, tooLate);
 
     // Sends a message that names no leader, and reads until it has come back or a leader has answered.
     // asksRoles: the message also asks each process for its Standing.
@@ -85,15 +87,19 @@ internal sealed class LeaderQuestion : IDisposable
 
     public void Dispose() => _heard.Dispose();
 
+    // This question and others are members of the board too.
+    private static bool IsOfElection(CpgMember member) => member.ProcessId < VisitorNumbers.First;
+
     private bool IsOwn(CpgNotification notification) => notification is CpgMessage { Sender: var sender }
         && sender.NodeId == _self.NodeId && sender.ProcessId == _self.ProcessId;
 
     // Returns false if the time is over before isLast has accepted a notification.
-    private async Task<bool> ReadUntilAsync(Predicate<CpgNotification> isLast, TimeSpan timeout)
+    private async Task<bool> ReadUntilAsync(
+        Predicate<CpgNotification> isLast, TimeSpan timeout, CancellationToken tooLate = default)
     {
         using CancellationTokenSource late = new(timeout, _time);
         using CancellationTokenSource end =
-            CancellationTokenSource.CreateLinkedTokenSource(_cancellationToken, late.Token);
+            CancellationTokenSource.CreateLinkedTokenSource(_cancellationToken, late.Token, tooLate);
         try
         {
             await foreach (CpgNotification notification in
@@ -117,7 +123,7 @@ internal sealed class LeaderQuestion : IDisposable
                 else if (notification is CpgGroupChanged change)
                 {
                     _heard.Forget(change.Left);
-                    _silent = [.. (_silent ?? change.Members).Except([_self, .. change.Left])];
+                    _silent = [.. (_silent ?? change.Members.Where(IsOfElection)).Except(change.Left)];
                     _processes ??=
                         _silent.ToDictionary(static one => one, static one => new ElectionProcess(one, null));
                     foreach (CpgMember left in change.Left)

@@ -3,33 +3,36 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorum.Managed;
 
 // Lets many callers of GetLeadersAsync share their questions. Each question takes several connections and a place in
-// each election's group, so only a few run at once. All callers that come meanwhile share the next one. No caller gets
-// the answer to a question that began before its call. Thread-safe.
+// each election's group, so only a few run at once for each endpoint. All callers that come meanwhile with equal
+// options share the next one. No caller gets the answer to a question that began before its call. Thread-safe.
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore whose handle nobody asked for owns nothing.")]
 internal sealed class SharedLeaderLists
 {
     // More than one, so that a few callers never wait for each other.
     public const int MostAtOnce = 4;
 
-    private static readonly SharedObjects<CorosyncConnectionOptions, SharedLeaderLists> ByOptions = new();
+    private static readonly SharedObjects<QuorumEndpoint, SharedLeaderLists> ByEndpoint = new();
 
     private readonly Lock _lock = new();
     private readonly SemaphoreSlim _running = new(MostAtOnce);
+    private readonly SemaphoreSlim _openBoards = new(LeaderList.MostOpenBoards);
 
-    // The question that has not begun yet.
-    private Question? _next;
+    // The questions that have not begun yet.
+    private readonly Dictionary<Key, Question> _next = [];
 
     public static async Task<IReadOnlyDictionary<string, LeaderInfo?>> ReadAsync(
         CorosyncConnectionOptions options, CancellationToken cancellationToken)
     {
-        SharedLeaderLists lists = ByOptions.Acquire(options, static () => new());
+        new LeaderElectionOptions { Connection = options }.Validate();
+        QuorumEndpoint endpoint = options.Endpoint;
+        SharedLeaderLists lists = ByEndpoint.Acquire(endpoint, static () => new());
         try
         {
             return await lists.ShareAsync(options, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            _ = ByOptions.Release(options);
+            _ = ByEndpoint.Release(endpoint);
         }
     }
 
@@ -37,10 +40,11 @@ internal sealed class SharedLeaderLists
         CorosyncConnectionOptions options, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        Key key = new(options with { AdditionalTrustedUids = [] }, string.Join(',', options.AdditionalTrustedUids));
         Question question;
         lock (_lock)
         {
-            question = _next ??= new Question(one => AskAsync(one, options));
+            question = _next[key] = _next.GetValueOrDefault(key) ?? new Question(key, one => AskAsync(one, options));
             question.Callers++;
         }
 
@@ -69,10 +73,13 @@ internal sealed class SharedLeaderLists
         {
             lock (_lock)
             {
-                _next = _next == question ? null : _next;
+                StopSharing(question);
             }
 
-            return await LeaderList.ReadAsync(options, question.Stop.Token).ConfigureAwait(false);
+            LeaderList list =
+                await LeaderList.FindAsync(options, TimeProvider.System, question.Stop.Token).ConfigureAwait(false);
+            list.OpenBoards = _openBoards;
+            return await list.AskAsync(list.Elections, question.Stop.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -86,17 +93,35 @@ internal sealed class SharedLeaderLists
         lock (_lock)
         {
             bool isLast = --question.Callers == 0;
-            _next = isLast && _next == question ? null : _next;
+            if (isLast)
+            {
+                StopSharing(question);
+            }
+
             return isLast;
         }
     }
+
+    // Call it under the lock.
+    private void StopSharing(Question question)
+    {
+        if (_next.GetValueOrDefault(question.Key) == question)
+        {
+            _ = _next.Remove(question.Key);
+        }
+    }
+
+    // The options compare their list of uids by reference, so the key has that list as a text.
+    private sealed record Key(CorosyncConnectionOptions WithoutUids, string Uids);
 
     private sealed class Question
     {
         private readonly Lazy<Task<IReadOnlyDictionary<string, LeaderInfo?>>> _answer;
 
-        public Question(Func<Question, Task<IReadOnlyDictionary<string, LeaderInfo?>>> ask) =>
-            _answer = new(() => ask(this));
+        public Question(Key key, Func<Question, Task<IReadOnlyDictionary<string, LeaderInfo?>>> ask) =>
+            (Key, _answer) = (key, new(() => ask(this)));
+
+        public Key Key { get; }
 
         // The first reading asks. So that does not happen under the lock.
         public Task<IReadOnlyDictionary<string, LeaderInfo?>> Answer => _answer.Value;

@@ -31,7 +31,19 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
     // The answer must fit into the smallest ring buffer.
     private const int LongestReason = 1000;
 
+    // Sent in place of the role Candidate. A reader that does not know this word keeps waiting for the next answer.
+    private const string BusyRole = "Busy";
+
     public static ReadOnlySpan<byte> Question => "ask=role\n\n"u8;
+
+    public static Standing Busy { get; } =
+        new(ElectionRole.Candidate, "its thread pool has no free thread, so it cannot begin to lead") { IsBusy = true };
+
+    // A candidate that waits for its thread pool, as its claim to lead would. It answers again when the pool has run.
+    public bool IsBusy { get; private init; }
+
+    // Its Source is not Pacemaker, so it never leads by Pacemaker's choice.
+    public bool IgnoresPacemaker { get; init; }
 
     // The operating system's id, because the sender's number in the group can be random.
     public uint? ProcessId { get; init; }
@@ -50,27 +62,37 @@ internal sealed record Standing(ElectionRole Role, string? Reason = null)
     public static Standing? TryRead(ReadOnlySpan<byte> message)
     {
         Dictionary<string, string> fields = Notice.FieldsOf(message, out string? reason);
+        Standing? standing = (fields.GetValueOrDefault("role"), reason) switch
+        {
+            (null, _) or (_, null) => null,
+            (BusyRole, _) => Busy,
 
-        // Enum.TryParse would also take a number.
-        return reason is not null
-            && fields.GetValueOrDefault("role") is { } role
-            && Enum.GetNames<ElectionRole>().Contains(role, StringComparer.Ordinal)
-            ? new Standing(Enum.Parse<ElectionRole>(role), reason.Length == 0 ? null : Shortened(reason))
-            {
-                ProcessId = uint.TryParse(fields.GetValueOrDefault("pid"), Invariant.Numbers, out uint id) ? id : null,
-                IsInContainer = fields.GetValueOrDefault("container") is "yes",
-            }
-            : null;
+            // Enum.TryParse would also take a number.
+            var (role, text) when Enum.GetNames<ElectionRole>().Contains(role, StringComparer.Ordinal) =>
+                new(Enum.Parse<ElectionRole>(role), text.Length == 0 ? null : Shortened(text)),
+            _ => null,
+        };
+        return standing is null ? null : standing with
+        {
+            ProcessId = uint.TryParse(fields.GetValueOrDefault("pid"), Invariant.Numbers, out uint id) ? id : null,
+            IsInContainer = fields.GetValueOrDefault("container") is "yes",
+            IgnoresPacemaker = fields.GetValueOrDefault("pacemaker") is "no",
+        };
     }
 
     // Adds who this process is. board: its connection.
-    public Standing From(CpgConnection board) =>
-        this with { ProcessId = (uint)Environment.ProcessId, IsInContainer = board.Ipc.Peer.ProcessId == 0 };
+    public Standing From(CpgConnection board, LeaderSource source) => this with
+    {
+        ProcessId = (uint)Environment.ProcessId,
+        IsInContainer = board.Ipc.Peer.ProcessId == 0,
+        IgnoresPacemaker = Role == ElectionRole.Candidate && source != LeaderSource.Pacemaker,
+    };
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(
-        Notice.Line("role", Role)
+        Notice.Line("role", IsBusy ? BusyRole : $"{Role}")
         + Notice.Line("pid", ProcessId)
         + Notice.Line("container", IsInContainer ? "yes" : null)
+        + Notice.Line("pacemaker", IgnoresPacemaker ? "no" : null)
         + "\n" + Shortened(Reason ?? ""));
 
     private static string Shortened(string reason) =>

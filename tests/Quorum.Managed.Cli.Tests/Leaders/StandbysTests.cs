@@ -16,6 +16,7 @@ public sealed class StandbysTests
     [TestCase("1 notice elects, 2 silent elects", 1, false, "1 standby, but none is ready")]
     [TestCase("1 notice elects, 2 waits elects", 1, false, "1 standby, but none is ready")]
     [TestCase("1 notice elects, 1 Candidate elects", 1, false, "1 standby, but none is ready")]
+    [TestCase("1 notice elects, 2 busy elects", 1, false, "1 standby, but none is ready")]
     [TestCase("1 notice elects, 2 Stuck elects", 0, false, "No standby.")]
     [TestCase("1 notice elects, 2 Candidate", 0, false, "No standby.")]
     public void Standbys_of_an_elected_leader_are_the_other_candidates(
@@ -33,6 +34,8 @@ public sealed class StandbysTests
     [TestCase("1 notice chosen, 2 Candidate elects", 0, false, "No standby on another node.")]
     [TestCase("1 notice, 2 Candidate", 1, true, "Pacemaker has chosen node 1, but no program leads there.")]
     [TestCase("1 notice, 2 waits", 1, true, "Pacemaker has chosen node 1, but no program leads there.")]
+    [TestCase("1 notice, 2 busy", 1, false, "Pacemaker has chosen node 1, but no program leads there.")]
+    [TestCase("1 notice chosen, 2 automatic", 0, false, "No standby on another node.")]
     [TestCase("1 notice, 2 Stopping chosen", 0, false, "Pacemaker has chosen node 1, but no program leads there.")]
     public void Standbys_of_a_chosen_leader_are_the_candidates_that_answer(
         string processes, int? count, bool hasSuccessor, string words)
@@ -89,6 +92,8 @@ public sealed class StandbysTests
     {
         string[] words = text.Split(' ');
         Standing? answer = words[1] is "waits" ? new(ElectionRole.Candidate, "this node has no lease")
+            : words[1] is "busy" ? Standing.Busy
+            : words[1] is "automatic" ? new(ElectionRole.Candidate) { IgnoresPacemaker = true }
             : Enum.TryParse(words[1], out ElectionRole role) ? new(role)
             : null;
         CpgMember member = new(new NodeId((uint)(words[0][0] - '0')), (uint)index + 100);

@@ -53,7 +53,6 @@ public sealed class LeaderBoardTests : SimulatorFixture
         Assert.That(observer.HasListenedTo(healed), Is.True);
     }
 
-    // A process of 0.10.0 does not say whether it has a term, so it may have one.
     [Test]
     public async Task Chosen_node_is_idle_only_while_each_process_there_says_so()
     {
@@ -63,7 +62,7 @@ public sealed class LeaderBoardTests : SimulatorFixture
 
         await using CpgConnection other = await JoinAsync(1, ElectionGroups.Board(Name));
         await other.SendAsync("source=Pacemaker\ntoken=7\nsince=1000\n\n"u8.ToArray());
-        await Wait.UntilAsync(() => !observer.IsLeaderIdle, "the other process");
+        await Wait.UntilAsync(() => !observer.IsLeaderIdle, "the term of the other process");
 
         await other.SendAsync("source=Pacemaker\ntoken=7\nsince=1000\nidle=yes\n\n"u8.ToArray());
         await Wait.UntilAsync(() => observer.IsLeaderIdle, "the end of its term");

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.TestSupport;
 
@@ -22,6 +23,27 @@ public sealed class StandingTests : SimulatorFixture
             Assert.That(Notice.TryRead(Standing.Question), Is.Null);
             Assert.That(Notice.TryRead(answer), Is.Null);
         });
+    }
+
+    [Test]
+    public void Busy_candidate_has_a_role_of_its_own_on_the_wire()
+    {
+        Standing busy = Standing.Busy with { IgnoresPacemaker = true };
+
+        Assert.That(Encoding.UTF8.GetString(busy.ToBytes()), Does.StartWith("role=Busy\npacemaker=no\n\n"));
+        Assert.That(Standing.TryRead(busy.ToBytes()), Is.EqualTo(busy));
+    }
+
+    [Test]
+    public async Task Candidate_says_whether_it_would_lead_by_Pacemakers_choice([Values] LeaderSource source)
+    {
+        await using LeaderElection election = new(Name, OptionsAt(1) with { Source = source }, Time);
+        using CancellationTokenSource stop = new();
+        Task running = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, null, stop.Token);
+
+        Assert.That((await AskAsync()).IgnoresPacemaker, Is.EqualTo(source != LeaderSource.Pacemaker));
+        await stop.CancelAsync();
+        await Assert.CatchAsync<OperationCanceledException>(() => Wait.ForAsync(running));
     }
 
     [Test]
