@@ -24,14 +24,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No gateway reports that its node leads {{ $labels.election }}"
-      # Only an elected leader has this metric. Keep "for" longer than the reboot of a node, so that a rolling restart
-      # raises no alert.
+      # Only an elected leader has these metrics. The second one counts for a gateway that lacks the first. Keep "for"
+      # longer than the reboot of a node, so that a rolling restart raises no alert.
       - alert: QuorumLeaderHasNoStandby
-        expr: max by (job, election) (quorum_leader_standbys) == 0
+        expr: max by (job, election) (quorum_leader_standbys_elsewhere or quorum_leader_standbys) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "No process takes over if the leader of {{ $labels.election }} ends"
+          summary: "No other node would take over from the leader of {{ $labels.election }}"
       # Omit this rule for an election whose program runs only now and then, such as a cron job.
       - alert: QuorumNoProgramLeads
         expr: max by (job, election) (quorum_leader_program) == 0

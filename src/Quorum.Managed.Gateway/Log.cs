@@ -111,6 +111,8 @@ internal static class LogLines
         // When too many clients are connected, Kestrel would log a line for each refused client, which would fill the
         // journal.
         logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel.Connections", LogLevel.Error);
+        // With this logger, ASP.NET Core traces each request, and fails at a header Host that it cannot decode.
+        logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         // If the start fails, the program itself reports it, in one line.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
     }

@@ -155,16 +155,18 @@ public sealed class LeaderTests
         await UntilDetailsAsync(gateway, program: 1, standbys: 0);
 
         await using CpgConnection standby = await JoinAsync(2, group);
-        await UntilDetailsAsync(gateway, program: 1, standbys: 1);
+        await UntilDetailsAsync(gateway, program: 1, standbys: 1, elsewhere: 1);
+        await using CpgConnection beside = await JoinAsync(1, group);
+        await UntilDetailsAsync(gateway, program: 1, standbys: 2, elsewhere: 1);
         await standby.LeaveAsync();
-        await UntilDetailsAsync(gateway, program: 1, standbys: 0);
+        await UntilDetailsAsync(gateway, program: 1, standbys: 1, elsewhere: 0);
 
         await leader.SendAsync(new byte[1]);
         Assert.That(
             await leader.ReadNotificationsAsync().TakeWhile(static one => one is not CpgMessage { Data.Length: 1 })
                 .CountAsync(static one => one is CpgGroupChanged or CpgMessage),
-            Is.EqualTo(3),
-            "its own join, and the standby's join and leave");
+            Is.EqualTo(4),
+            "its own join, the joins of the standbys, and one leave");
     }
 
     [Test]
@@ -180,15 +182,39 @@ public sealed class LeaderTests
         await UntilDetailsAsync(gateway, program: 1, standbys: null);
     }
 
-    private async Task UntilDetailsAsync(GatewayProcess gateway, int program, int? standbys)
+    [Test]
+    public async Task Elected_leader_is_named_although_Pacemaker_has_chosen_an_idle_node_since()
+    {
+        _nodes[1].SetKey("quorum_managed.leader." + _name, CmapValue.Of("version=1 token=9 since=1"));
+        await using GatewayProcess idle = await StartAsync(1, "--assurance", "live", "--max-staleness", "10m");
+        await using GatewayProcess working = await StartAsync(3, "--assurance", "live", "--max-staleness", "10m");
+        await UntilFileAsync(1, "0\n");
+        await using CpgConnection board = await JoinAsync(3, "quorum_managed.leaders." + _name);
+        await Wait.UntilAsync(
+            () => board.GetMembers("quorum_managed.leaders." + _name).Count == 3, "the gateways", GatewayProcess.Bound);
+
+        await board.SendAsync("source=Election\ntoken=7\nsince=1\n\n"u8.ToArray());
+
+        await UntilFileAsync(1, "1\n");
+        await UntilFileAsync(3, "0\n");
+        Assert.That(((await idle.GetAsync(Path())).Code, (await working.GetAsync(Path())).Code), Is.EqualTo((503, 200)));
+    }
+
+    private async Task UntilDetailsAsync(GatewayProcess gateway, int program, int? standbys, int elsewhere = 0)
     {
         string fields = $"\"programLeads\":{(program == 1 ? "true" : "false")},"
-            + $"\"standbys\":{(standbys is null ? "null" : $"{standbys}")}}}";
+            + (standbys is null
+                ? "\"standbys\":null,\"standbysElsewhere\":null}"
+                : $"\"standbys\":{standbys},\"standbysElsewhere\":{elsewhere}}}");
         await gateway.GetUntilAsync("/status", each => each.Body.Contains(fields, StringComparison.Ordinal), fields);
         string[] series =
         [
             $"quorum_leader_program{{election=\"{_name}\"}} {program}",
-            .. standbys is null ? [] : (string[])[$"quorum_leader_standbys{{election=\"{_name}\"}} {standbys}"],
+            .. standbys is null ? [] : (string[])
+            [
+                $"quorum_leader_standbys_elsewhere{{election=\"{_name}\"}} {elsewhere}",
+                $"quorum_leader_standbys{{election=\"{_name}\"}} {standbys}",
+            ],
         ];
         await gateway.GetUntilAsync(
             "/metrics",

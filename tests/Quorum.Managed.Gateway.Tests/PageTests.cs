@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Quorum.Managed.Protocol;
 using Quorum.Managed.Testing;
 using Quorum.Managed.TestSupport;
@@ -48,7 +49,7 @@ public sealed class PageTests : SimulatedFixture
         await using GatewayProcess gateway = await StartLiveAsync();
         await gateway.UntilAsync("quorate");
         await using Browser browser = await OpenAsync(gateway.Address);
-        string text = await browser.ReadUntilAsync("Quorate – quorum");
+        string text = await browser.ReadUntilAsync("Quorate – ");
         Assert.Multiple(() =>
         {
             Assert.That(text, Does.Contain("Cluster simulated, knet, seen by node 1"));
@@ -59,19 +60,19 @@ public sealed class PageTests : SimulatedFixture
         await PhotographAsync(browser, "quorate");
 
         Simulator.Cluster.Partition([1], [2, 3]);
-        await browser.ReadUntilAsync("Not quorate – quorum");
+        await browser.ReadUntilAsync("Not quorate – ");
         text = await browser.ReadUntilAsync("absent");
         Assert.That(text, Does.Contain("Not quorate, ring ").And.Contain("1 of 3, quorum 2"));
         await PhotographAsync(browser, "inquorate");
 
         Simulator.Cluster.Kill(1);
-        text = await browser.ReadUntilAsync("Unknown – quorum");
+        text = await browser.ReadUntilAsync("Unknown – ");
         Assert.That(text, Does.Match(@"Unknown since [^\n]+: there is no connection to corosync"));
         await PhotographAsync(browser, "unknown");
 
         gateway.Process.Signal(NodeProcess.Kill);
         text = await browser.ReadUntilAsync("this page has no contact with the gateway");
-        Assert.That(text, Does.StartWith("Unknown – quorum").And.Contain("It last said: unknown."));
+        Assert.That(text, Does.StartWith("Unknown – ").And.Contain("It last said: unknown."));
         await PhotographAsync(browser, "lost");
     }
 
@@ -98,12 +99,12 @@ public sealed class PageTests : SimulatedFixture
         await using GatewayProcess gateway = await StartLiveAsync();
         await gateway.UntilAsync("quorate");
         await using Browser browser = await OpenAsync(gateway.Address);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – ");
         gateway.Process.Signal(Stop);
         string text = await browser.ReadUntilAsync("this page has no contact with the gateway");
-        Assert.That(text, Does.StartWith("Unknown – quorum").And.Contain("It last said: quorate."));
+        Assert.That(text, Does.StartWith("Unknown – ").And.Contain("It last said: quorate."));
         gateway.Process.Signal(Continue);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – ");
     }
 
     [Test]
@@ -144,7 +145,7 @@ public sealed class PageTests : SimulatedFixture
     {
         await using GatewayProcess gateway = await StartLiveAsync();
         await using Browser browser = await OpenAsync(gateway.Address);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – ");
         gateway.Process.Signal(Stop);
         await browser.ReadUntilAsync("this page has no contact with the gateway");
         await browser.UntilAsync("parseFloat(document.getElementById('age').textContent) > 12");
@@ -156,10 +157,10 @@ public sealed class PageTests : SimulatedFixture
         await using GatewayProcess gateway = await StartLiveAsync();
         await using Relay relay = new(gateway);
         await using Browser browser = await OpenAsync(relay.Address);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – ");
         relay.ForgetConnections();
         Simulator.Cluster.Partition([1], [2, 3]);
-        await browser.ReadUntilAsync("Not quorate – quorum");
+        await browser.ReadUntilAsync("Not quorate – ");
     }
 
     [Test]
@@ -182,7 +183,7 @@ public sealed class PageTests : SimulatedFixture
         await using Browser browser = await OpenAsync(gateway.Address);
         await browser.ReadUntilAsync("Members\n1 2 3");
         Simulator.Cluster.Kill(1);
-        Assert.That(await browser.ReadUntilAsync("Unknown – quorum"), Does.Contain("Members\n–\nRing\n–\n"));
+        Assert.That(await browser.ReadUntilAsync("Unknown – "), Does.Contain("Members\n–\nRing\n–\n"));
     }
 
     [Test]
@@ -233,6 +234,87 @@ public sealed class PageTests : SimulatedFixture
             (await browser.EvaluateAsync("(box => box.scrollWidth - box.clientWidth)(document.querySelector('.wide'))"))
                 .GetInt32(),
             Is.Zero);
+        Assert.That(await LinesOfAsync(browser, "document.querySelector('.link.bad')"), Is.EqualTo(1), "link 0 down");
+    }
+
+    [Test]
+    public async Task State_of_a_change_is_not_split_on_a_phone()
+    {
+        Simulator.Cluster.Partition([1], [2, 3]);
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Not quorate, ring ");
+        await browser.PhotographAsync(Path.Combine(Pictures ?? Folder, "quorum-page-changes.png"), "light", 320);
+
+        Assert.That(
+            await LinesOfAsync(browser, "document.querySelector('#changes .bad')", "Not quorate".Length),
+            Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task Standby_on_the_leaders_own_node_is_told_apart_and_the_leaders_name_stays_selected()
+    {
+        await using SimulatorGroup nodes = SimulatorGroup.Start(3);
+        await using GatewayProcess gateway = await GatewayProcess.StartAsync(
+            "--endpoint", nodes[1].Endpoint, "--leader", "billing", "--interval", "200ms", "--max-staleness", "10m");
+        await using CpgConnection leader = await JoinAsync(nodes[2], "quorum_managed.election.billing");
+        await using CpgConnection beside = await JoinAsync(nodes[2], "quorum_managed.election.billing");
+        await using CpgConnection board = await JoinAsync(nodes[2], "quorum_managed.leaders.billing");
+        await Wait.UntilAsync(() => board.GetMembers("quorum_managed.leaders.billing").Count == 2, "the gateway");
+        await board.SendAsync("source=Election\ntoken=7\nsince=1\n\n"u8.ToArray());
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("billing: node2. 1 standby on the same node. No other node would take over.");
+        await PhotographAsync(browser, "standby");
+        await SelectAsync(browser, "#leaders", "node2");
+
+        await using CpgConnection elsewhere = await JoinAsync(nodes[3], "quorum_managed.election.billing");
+
+        await browser.ReadUntilAsync("billing: node2. 2 standbys.");
+        Assert.That(await SelectionAsync(browser), Is.EqualTo("node2"));
+    }
+
+    [Test]
+    public async Task Selected_node_stays_selected_when_its_row_changes()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("link 0 up");
+        await SelectAsync(browser, "#nodes", "node3");
+
+        Simulator.Cluster.Partition([1, 2], [3]);
+
+        await browser.ReadUntilAsync("link 0 down");
+        Assert.That(await SelectionAsync(browser), Is.EqualTo("node3"));
+    }
+
+    [Test]
+    public async Task Sentences_of_a_silent_gateway_are_marked_as_old_until_it_is_back()
+    {
+        Simulator.SetKey("quorum_managed.leader.billing", CmapValue.Of("version=1 token=7 since=1"));
+        await using GatewayProcess gateway = await StartBesideAsync(NoPacemaker(), "--leader", "billing");
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("\nLeader of billing: this node.");
+        await browser.ReadUntilAsync("\nQuorate with 3 of 3 votes");
+
+        gateway.Process.Signal(Stop);
+
+        Assert.That(
+            await browser.ReadUntilAsync("this page has no contact with the gateway"),
+            Does.Contain("\nLast known: Quorate with 3 of 3 votes").And.Contain("\nLast known: Leader of billing"));
+        gateway.Process.Signal(Continue);
+        Assert.That(await browser.ReadUntilAsync("Quorate – "), Does.Not.Contain("Last known"));
+    }
+
+    [Test]
+    public async Task Title_names_the_node_and_its_cluster_even_when_corosync_is_gone()
+    {
+        await using GatewayProcess gateway = await StartLiveAsync();
+        await using Browser browser = await OpenAsync(gateway.Address);
+        await browser.ReadUntilAsync("Quorate – node1 – simulated\n");
+
+        Simulator.Cluster.Kill(1);
+
+        Assert.That(await browser.ReadUntilAsync("Not known: "), Does.Contain(" – node1 – simulated\n"));
     }
 
     // A browser has six connections to a host.
@@ -241,16 +323,16 @@ public sealed class PageTests : SimulatedFixture
     {
         await using GatewayProcess gateway = await StartLiveAsync();
         await using Browser browser = await OpenAsync(gateway.Address);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – node1 – simulated");
         for (int tab = 2; tab <= 8; tab++)
         {
-            await browser.OpenTabAsync(gateway.Address, "Quorate – quorum");
+            await browser.OpenTabAsync(gateway.Address, "Quorate – ");
         }
 
-        Assert.That(await browser.ReadAsync(), Does.StartWith("Quorum\n").And.Contain("\nUnknown\n"));
+        Assert.That(await browser.ReadAsync(), Does.StartWith("node1 – simulated\n").And.Contain("\nUnknown\n"));
         Simulator.Cluster.Partition([1], [2, 3]);
         await browser.BringToFrontAsync();
-        await browser.ReadUntilAsync("Not quorate – quorum");
+        await browser.ReadUntilAsync("Not quorate – ");
     }
 
     [Test]
@@ -271,7 +353,7 @@ public sealed class PageTests : SimulatedFixture
     {
         await using GatewayProcess gateway = await StartLiveAsync();
         await using Browser browser = await OpenAsync(gateway.Address);
-        await browser.ReadUntilAsync("Quorate – quorum");
+        await browser.ReadUntilAsync("Quorate – ");
         gateway.Process.Signal(NodeProcess.Kill);
         Assert.That(await browser.ReadUntilAsync("no contact"), Does.Match(@"Unknown since [^\n]*20\d\d"));
 
@@ -288,6 +370,43 @@ public sealed class PageTests : SimulatedFixture
         async Task<string?> DetailAsync(string state) =>
             (await browser.EvaluateAsync(detail.Replace("STATE", state, StringComparison.Ordinal))).GetString();
     }
+
+    private static async Task<CpgConnection> JoinAsync(QuorumSimulator node, string group)
+    {
+        CpgConnection member = await CpgConnection.ConnectAsync(new()
+        {
+            Endpoint = QuorumEndpoint.Parse(node.Endpoint),
+            ConnectTimeout = Wait.Bound,
+            RequestTimeout = Wait.Bound,
+        });
+        await member.JoinAsync(group);
+        return member;
+    }
+
+    // Selects a word, as a double click does.
+    private static Task<JsonElement> SelectAsync(Browser browser, string selector, string word) =>
+        browser.EvaluateAsync($$"""
+            (texts => {
+              while (!texts.nextNode().data.includes("{{word}}"));
+              const start = texts.currentNode.data.indexOf("{{word}}");
+              getSelection().setBaseAndExtent(texts.currentNode, start, texts.currentNode, start + {{word.Length}});
+              return true;
+            })(document.createTreeWalker(document.querySelector("{{selector}}"), NodeFilter.SHOW_TEXT))
+            """);
+
+    private static async Task<string?> SelectionAsync(Browser browser) =>
+        (await browser.EvaluateAsync("getSelection().toString()")).GetString();
+
+    // On how many lines the first letters of an element stand.
+    private static async Task<int> LinesOfAsync(Browser browser, string element, int letters = int.MaxValue) =>
+        (await browser.EvaluateAsync($$"""
+            (text => {
+              const range = document.createRange();
+              range.setStart(text, 0);
+              range.setEnd(text, Math.min({{letters}}, text.length));
+              return range.getClientRects().length;
+            })({{element}}.firstChild)
+            """)).GetInt32();
 
     private FakeCrmMon NoPacemaker() => new(Folder, NotRunning, constraints: "<constraints/>");
 

@@ -14,11 +14,12 @@ internal sealed class LeaderGroups(GatewayOptions options, Monitors monitors, Le
         ? leader.Source == LeaderSource.Election || members.Any(member => member.NodeId == leader.NodeId)
         : null;
 
-    // Null unless an elected leader is known on a quorate node. Pacemaker's standbys join no group of their own.
-    public int? Standbys(ILeaderElection election) =>
+    // Elsewhere: those on other nodes than the leader's. Null unless an elected leader is known on a quorate node.
+    // Pacemaker's standbys join no group of their own.
+    public (int All, int Elsewhere)? Standbys(ILeaderElection election) =>
         Read(election) is ({ Source: LeaderSource.Election } leader, var members)
             && members.Any(member => member.NodeId == leader.NodeId)
-            ? members.Count - 1
+            ? (members.Count - 1, members.Count(member => member.NodeId != leader.NodeId))
             : null;
 
     // Reads the groups once in each interval, and when a leader changes.

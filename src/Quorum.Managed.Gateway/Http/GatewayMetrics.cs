@@ -90,9 +90,14 @@ internal sealed class GatewayMetrics(
 
         Gauge standbys = factory.CreateGauge(
             "quorum_leader_standbys", "Candidates beside an elected leader, including suspended ones.", "election");
+        Gauge elsewhere = factory.CreateGauge(
+            "quorum_leader_standbys_elsewhere",
+            "Candidates on other nodes than an elected leader's, including suspended ones.",
+            "election");
         if (groups.Standbys(election) is { } count)
         {
-            standbys.WithLabels(election.Name).Set(count);
+            standbys.WithLabels(election.Name).Set(count.All);
+            elsewhere.WithLabels(election.Name).Set(count.Elsewhere);
         }
     }
 

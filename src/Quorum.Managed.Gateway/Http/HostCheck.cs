@@ -10,7 +10,8 @@ internal sealed class HostCheck(IEnumerable<string> ownNames)
     private const int HttpPort = 80;
 
     // Nobody can register a name below these on the Internet.
-    private static readonly string[] PrivateDomains = [".localhost", ".localdomain", ".local", ".internal", ".arpa"];
+    private static readonly string[] PrivateDomains =
+        [".localhost", ".localdomain", ".local", ".internal", ".home.arpa"];
 
     private readonly HashSet<string> _ownNames = new(ownNames, StringComparer.OrdinalIgnoreCase);
 
@@ -20,7 +21,8 @@ internal sealed class HostCheck(IEnumerable<string> ownNames)
 
     public bool IsForeign(HttpContext context)
     {
-        HostString host = context.Request.Host;
+        // Request.Host would throw for a name that only looks like Punycode.
+        HostString host = new(context.Request.Headers.Host.ToString());
         return context.Connection.LocalIpAddress is { } local && IsLoopback(local)
             && (host.Port ?? HttpPort) == context.Connection.LocalPort
             && CanBelongToPage(host.Host.TrimEnd('.'));

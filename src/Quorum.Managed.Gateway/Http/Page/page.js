@@ -17,11 +17,14 @@ let lastHeard = now();
 let events = null;
 let lastAttempt = null;
 let shownSince = null;
+// What tells this tab from those of other nodes. It stays while corosync is gone.
+let place = location.host + location.pathname.replace(/\/$/, "");
 
 const element = id => document.getElementById(id);
 const clock = text => new Date(text).toLocaleTimeString();
 // The rest of an error is advice, which /status has.
 const firstSentence = text => text.replace(/\. .*$/s, ".");
+const texts = (...parts) => parts.map(part => document.createTextNode(part));
 const date = text => new Date(text).toLocaleString();
 
 // The viewer's clock can be set. The steady one cannot, but it stops while some machines sleep.
@@ -49,16 +52,31 @@ function make(name, text, className) {
   return made;
 }
 
-// Keeps the items that have not changed, so that text in them stays selected.
+// Keeps the items that have not changed, even if they have moved, so that text in them stays selected.
 function fill(id, items) {
   const list = element(id);
   [...list.children].filter(old => !items.some(item => item.isEqualNode(old))).forEach(old => old.remove());
-  items.forEach((item, place) => {
-    if (!item.isEqualNode(list.children.item(place))) {
-      list.insertBefore(item, list.children.item(place));
+  items.forEach((item, index) => {
+    if (!item.isEqualNode(list.children.item(index))) {
+      list.insertBefore(item, list.children.item(index));
     }
   });
   [...list.children].slice(items.length).forEach(old => old.remove());
+}
+
+// The same for items that keep their places and change in parts, as a row does with each new latency.
+function update(parent, children) {
+  children.forEach((child, index) => {
+    const old = parent.childNodes.item(index);
+    if (old === null) {
+      parent.append(child);
+    } else if (old.cloneNode(false).isEqualNode(child.cloneNode(false))) {
+      update(old, [...child.childNodes]);
+    } else {
+      old.replaceWith(child);
+    }
+  });
+  [...parent.childNodes].slice(children.length).forEach(old => old.remove());
 }
 
 function banner(state, detail) {
@@ -66,7 +84,7 @@ function banner(state, detail) {
   set("mark", marks[state]);
   set("state", words[state]);
   set("detail", detail);
-  document.title = words[state] + " – quorum";
+  document.title = words[state] + " – " + place;
 }
 
 function detail(status) {
@@ -122,7 +140,7 @@ function showNodes(status) {
     row.append(cell);
     rows.push(row);
   }
-  fill("nodes", rows);
+  update(element("nodes"), rows);
   const missing = status.parts.filter(part => part.error !== null);
   element("missing").hidden = missing.length === 0;
   fill("missing", missing.map(part =>
@@ -164,7 +182,7 @@ function leaderText(leader, status) {
     return "not known, because this node " + (status.state === "unknown" ? "may not be" : "is not") + " quorate.";
   }
   if (leader.node !== null) {
-    return (leader.leadsHere ? "this node" : leader.name || "node " + leader.node) + "." + leaderDetails(leader);
+    return (leader.leadsHere ? "this node" : leader.name || "node " + leader.node) + ".";
   }
   if (leader.nobodyLeads) {
     return "nobody.";
@@ -178,8 +196,22 @@ function leaderDetails(leader) {
   return leader.programLeads === false ? " Pacemaker has chosen it, but no program leads there."
     : leader.standbys === null ? ""
     : leader.standbys === 0 ? " No standby."
-    : leader.standbys === 1 ? " 1 standby."
-    : " " + leader.standbys + " standbys.";
+    : (leader.standbys === 1 ? " 1 standby" : " " + leader.standbys + " standbys")
+      + (leader.standbysElsewhere === 0 ? " on the same node. No other node would take over." : ".");
+}
+
+// Dimming alone does not show that a sentence in the present tense is old.
+function showSentences(status, isOld) {
+  const mark = isOld ? "Last known: " : "";
+  element("explanation").hidden = !status.explanation;
+  update(element("explanation"), texts(mark, status.explanation || ""));
+  element("leaders").hidden = status.leaders.length === 0;
+  update(element("leaders"), status.leaders.map(leader => {
+    const line = document.createElement("li");
+    line.append(mark, "Leader of " + leader.election + ": " + leaderText(leader, status),
+      status.quorate ? leaderDetails(leader) : "");
+    return line;
+  }));
 }
 
 function changeLine(time, text, className) {
@@ -235,25 +267,25 @@ function showState(status) {
   set("members", isKnown && status.members.join(" ") || "–");
   set("ring", isKnown && status.ringId || "–");
   set("exclusive", majorityText(status));
+  showSentences(status, false);
   showAge();
 }
 
 function showStatus(status) {
+  if (status.localNode !== null) {
+    place = (status.nodes.find(node => node.local)?.name || "node " + status.localNode)
+      + (status.clusterName === null ? "" : " – " + status.clusterName);
+  }
   showState(status);
   set("cluster", (status.clusterName === null ? "Cluster's name not known" : "Cluster " + status.clusterName)
     + (status.transport ? ", " + status.transport : "")
     + (status.localNode === null ? "" : ", seen by node " + status.localNode));
   set("votes", status.votes === null
     ? "–" : status.votes.total + " of " + status.votes.expected + ", quorum " + status.votes.quorum);
-  element("explanation").hidden = !status.explanation;
-  set("explanation", status.explanation || "");
   element("lease-fact").hidden = status.lease === null;
   if (status.lease !== null) {
     set("lease", leaseText(status.lease));
   }
-  element("leaders").hidden = status.leaders.length === 0;
-  element("leaders").replaceChildren(...status.leaders.map(leader => make("li",
-    "Leader of " + leader.election + ": " + leaderText(leader, status))));
   showProblems(status);
   showPacemaker(status);
   showNodes(status);
@@ -267,9 +299,16 @@ function hear(message) {
   return last;
 }
 
+function markAsOld() {
+  document.body.className = "stale";
+  if (last !== null) {
+    showSentences(last, true);
+  }
+}
+
 // The gateway is silent: what it said before may be over.
 function lose() {
-  document.body.className = "stale";
+  markAsOld();
   banner("unknown", "Unknown since " + date(lastHeard.wall) + ": this page has no contact with the gateway"
     + (last === null ? "." : ". It last said: " + words[last.state].toLowerCase() + "."));
 }
@@ -303,9 +342,11 @@ function watch() {
 // A browser has only six connections to a host, so a hidden tab gives up its stream. It then claims no state.
 function followVisibility() {
   events?.close();
-  document.body.className = last === null ? "" : "stale";
+  if (last !== null) {
+    markAsOld();
+  }
   banner("unknown", "Waiting for the gateway.");
-  document.title = "Quorum";
+  document.title = place;
   if (!document.hidden) {
     shownSince = now();
     connect();
