@@ -24,7 +24,7 @@ public sealed class MonitorSoakTests
         new("killed", NotKnown, static all => all.Kill(1), static all => all.Restart(1)),
         new("left", NotKnown, static all => all.Leave(1), static all => all.Join(1)),
         new("stopped", NotKnown, static all => all.Freeze(1), static all => all.Thaw(1), SimulatorFault.Hang()),
-        new("answers damaged", NotKnown, Injected: SimulatorFault.TruncateAnswer(20)),
+        new("answers damaged", NotKnown, CutsAnswers: true),
         new("answers with an error", NotKnown, Injected: SimulatorFault.AnswerError(CorosyncError.NoMemory)),
         new("ends each connection", NotKnown, Injected: SimulatorFault.Disconnect()),
     ];
@@ -53,8 +53,9 @@ public sealed class MonitorSoakTests
         IpcConnectionType transport, TimeSpan length, Random random)
     {
         FasterTimeProvider clock = new(Factor);
+        AnswerCutter cutter = new();
         await using QuorumSimulator simulator = QuorumSimulator.Start(
-            new() { Cluster = new SimulatedCluster(3), Transport = transport, TimeProvider = clock });
+            new() { Cluster = new(3), Transport = transport, TimeProvider = clock, Outgoing = cutter });
         await using QuorumMonitor monitor = new(
             new QuorumMonitorOptions
             {
@@ -77,12 +78,14 @@ public sealed class MonitorSoakTests
                 $"quorum after: {last}");
             Fault fault = Faults[random.Next(Faults.Length)];
             fault.Make?.Invoke(simulator.Cluster);
+            cutter.IsOn = fault.CutsAnswers;
             IDisposable? injected = fault.Injected is { } inject ? simulator.Inject(inject) : null;
             await Wait.ForAsync(monitor.WatchAsync(), fault.Told, $"the word of: {fault.Name}");
             long made = clock.GetTimestamp();
             TimeSpan pause = TimeSpan.FromSeconds(random.Next(60));
             await Wait.UntilAsync(() => clock.GetElapsedTime(made) >= pause, "the end of the fault");
             injected?.Dispose();
+            cutter.IsOn = false;
             fault.Mend?.Invoke(simulator.Cluster);
             last = fault.Name;
             faults++;
@@ -97,5 +100,16 @@ public sealed class MonitorSoakTests
         Predicate<QuorumSnapshot> Told,
         Action<SimulatedCluster>? Make = null,
         Action<SimulatedCluster>? Mend = null,
-        SimulatorFault? Injected = null);
+        SimulatorFault? Injected = null,
+        bool CutsAnswers = false);
+
+    // Ends the answers of the quorum service within their header.
+    private sealed class AnswerCutter : IOutgoingMessages
+    {
+        public bool IsOn { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public byte[] Answer(string service, byte[] answer) => IsOn && service is "quorum" ? answer[..20] : answer;
+
+        public IEnumerable<byte[]> Events(string service, byte[] message) => [message];
+    }
 }
