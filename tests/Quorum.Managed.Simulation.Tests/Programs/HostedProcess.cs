@@ -105,6 +105,9 @@ internal sealed class HostedProcess(World world, Node node, int number)
 
     private sealed class ErrorLog(Job job) : ILogger
     {
+        // This event has only the message of its exception.
+        private const int Refusal = 35;
+
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
@@ -115,7 +118,8 @@ internal sealed class HostedProcess(World world, Node node, int number)
             EventId eventId,
             TState state,
             Exception? exception,
-            Func<TState, Exception?, string> formatter) => job.LoggedError ??= exception;
+            Func<TState, Exception?, string> formatter) =>
+            job.LoggedError ??= eventId.Id == Refusal ? new MissingSourceException(ElectionName) : exception;
     }
 
     private sealed class Worker(IQuorumMonitor monitor, Job job)
