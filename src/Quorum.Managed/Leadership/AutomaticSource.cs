@@ -9,10 +9,7 @@ namespace Quorum.Managed;
 // because Pacemaker may have been started by mistake.
 internal sealed class AutomaticSource(string name, ILeaderSource election, PacemakerPresence pacemaker) : ILeaderSource
 {
-    private volatile bool _hasStarted;
-
-    // False while a call can still fail for lack of a source.
-    public bool HasStarted => _hasStarted;
+    private bool _hasStarted;
 
     public async Task<ILeaderTerm> LeadAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {

@@ -76,31 +76,6 @@ public sealed class AutomaticSourceTests : SimulatorFixture
         await AssertIsRefusedAsync();
     }
 
-    // A deployment would stop the last leader that works.
-    [Test]
-    public async Task Candidate_is_no_standby_before_its_first_look_has_an_answer()
-    {
-        await using LeaderElection election = new(Name, OptionsAt(1) with { UnobservedError = static _ => { } }, Time);
-        await using CpgConnection asker = await JoinAsync(2, ElectionGroups.Board(Name));
-        election.Start();
-        await PassUntilAsync(() => asker.GetMembers(ElectionGroups.Board(Name)).Count == 2, "the observer");
-        Refuses = static (service, id) =>
-            service == "cpg" && id == CpgMembershipRequest.ResponseId ? CorosyncError.TryAgain : null;
-        Task call = election.RunWhileLeaderAsync(static (_, _) => Task.CompletedTask, cancellationToken: _stop.Token);
-
-        await asker.SendAsync(Standing.Question.ToArray());
-
-        CpgNotification answer = await PassUntilAsync(
-            Wait.ForAsync(asker.ReadNotificationsAsync(), static one => RoleIn(one) is not null, "the answer"),
-            "the answer");
-        await _stop.CancelAsync();
-        await PassUntilAsync(() => call.IsCompleted, "the end of the call");
-        Assert.That(RoleIn(answer), Is.EqualTo(ElectionRole.Observer));
-
-        static ElectionRole? RoleIn(CpgNotification one) =>
-            one is CpgMessage message ? Standing.TryRead(message.Data.Span)?.Role : null;
-    }
-
     [Test]
     public async Task Candidate_that_finds_Pacemaker_later_waits_and_asks_for_a_source()
     {
