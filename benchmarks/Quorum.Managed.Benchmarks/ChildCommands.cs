@@ -33,6 +33,14 @@ internal static class ChildCommands
                     TimeSpan.FromMilliseconds(Number(time)),
                     Number(daemon));
                 return 0;
+            case ["tasks", var tasks, var pairs, var warmUp, var time, var daemon]:
+                await TasksMeasure.PrintPairsAsync(
+                    Number(tasks),
+                    Number(pairs),
+                    TimeSpan.FromMilliseconds(Number(warmUp)),
+                    TimeSpan.FromMilliseconds(Number(time)),
+                    Number(daemon));
+                return 0;
             case ["memory", "native", var count]:
                 Memory(NativeConnection.Connect, connection => connection.GetQuorate(), Number(count));
                 return 0;

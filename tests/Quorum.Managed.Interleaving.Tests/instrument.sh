@@ -10,8 +10,8 @@ export LC_ALL=C
 target=${1%/} with_mutants=${2-}
 src=../../src
 requests=("$src"/Quorum.Managed.Ipc/Requests/{BytesExchange,Deadline,Exchange,PendingRequest,RequestChannel}.cs
-    "$src"/Quorum.Managed.Ipc/Requests/{RequestPool,RequestQueue,Turn,Uninterrupted}.cs
-    Scenarios/{Crowd,Request,Turn}Scenarios.cs)
+    "$src"/Quorum.Managed.Ipc/Requests/{RequestPool,RequestQueue,SharedExchange,Turn,Uninterrupted}.cs
+    Scenarios/{Crowd,Request,Sharing,Turn}Scenarios.cs)
 core=("$src"/Quorum.Managed/Monitoring/MonitorCore.cs
     "$src"/Quorum.Managed/Monitoring/Snapshots/PublishedSnapshot.cs
     "$src"/Quorum.Managed/Acting/{ChangeDispatcher,LossThreads,QuoratePeriod,StartGate,TokenCanceller}.cs
@@ -113,6 +113,15 @@ copy Requests StaleDeadline RequestQueue ' \&\& request.Limits.Deadline.IsPast' 
 copy Requests LostDeadlines RequestQueue '_deadlines.Enqueue\(waiting[^;]*;' ''
 # A call that has ended stays with its cancellation token.
 copy Requests Registered RequestQueue 'removed.Registration.Unregister\(\)' 'true'
+# A call takes the answer to a request that was sent before it began.
+copy Requests OldAnswer SharedExchange 'next.Number > _lastSharer \|\| ' ''
+# The calls that may share an answer are counted just after its request was sent.
+copy Requests LateCount SharedExchange 'if \(!IsSent\).*return base.TryStep\(channel\);' \
+    'if (IsSent) return base.TryStep(channel); base.TryStep(channel); _lastSharer = channel.LastAwaitedNumber; return false;'
+# A call that has failed passes on the answer that it never got.
+copy Requests SharedFailure RequestChannel 'failure is null \&\& ' ''
+# A call takes a shared answer after its timeout.
+copy Requests Overdue SharedExchange ' \|\| next.Limits.IsGivenUp' ''
 
 copy Core Real
 # A reader does not wait for the tokens of the period that has ended.

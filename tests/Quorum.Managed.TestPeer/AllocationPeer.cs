@@ -49,9 +49,17 @@ internal static class AllocationPeer
                 }
 
                 Quiet.For(delay);
-                foreach (ValueTask<bool> answer in pending)
+
+                // The first call was sent before the others began. They share the answer to a second request.
+                for (int caller = 0; caller < callers; caller++)
                 {
-                    Answer(answerer, AwaitAsync(answer));
+                    ValueTask awaiting = AwaitAsync(pending[caller]);
+                    if (caller < 2)
+                    {
+                        Permit(answerer, awaiting);
+                    }
+
+                    Finish(awaiting);
                 }
             }
 
@@ -62,11 +70,11 @@ internal static class AllocationPeer
         return 0;
     }
 
-    // The await begins before the answer is permitted, so it always waits. The builder reuses this method's object.
+    // An await that begins before its answer is permitted always waits. The builder reuses this method's object.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private static async ValueTask AwaitAsync(ValueTask<bool> answer) => _ = await answer;
 
-    private static void Answer(RawAnswerer answerer, ValueTask call)
+    private static void Permit(RawAnswerer answerer, ValueTask call)
     {
         if (call.IsCompleted)
         {
@@ -74,6 +82,10 @@ internal static class AllocationPeer
         }
 
         answerer.Permit();
+    }
+
+    private static void Finish(ValueTask call)
+    {
         _call = call;
         Wait.Until(static () => _call.IsCompleted, "the answer");
         call.GetAwaiter().GetResult();

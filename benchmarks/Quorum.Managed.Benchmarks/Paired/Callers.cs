@@ -17,10 +17,12 @@ internal sealed class Callers(int threads, TimeSpan time, int daemonPid) : IDisp
 
     // The ways run in turn, so each of ours has a run of libquorum from the same seconds.
     public Round RunEachWay() => new(
-        Native: Run(i => _handles[i].GetQuorate),
+        Native: RunNative(),
         Shared: Run(_ => _own[0].GetQuorate),
         Own: Run(i => _own[i].GetQuorate),
         Blocking: Run(i => _blocking[i].GetQuorate));
+
+    public Figures RunNative() => Run(i => _handles[i].GetQuorate);
 
     // call: gives the thread with this number its call.
     public Figures Run(Func<int, Func<bool>> call)

@@ -13,7 +13,7 @@ internal sealed class Page(PairedContext context)
 
     // What a user of the client cares about. The report begins with these rows too.
     public static IReadOnlyList<(string Label, string Title)> First =>
-        [.. Loop, .. Client, .. FirstAnswerMeasure.Titles, .. Threads];
+        [.. Loop, .. Client, .. FirstAnswerMeasure.Titles, .. Threads, .. TasksMeasure.Titles];
 
     private static (string Label, string Title)[] Loop =>
     [
@@ -80,7 +80,7 @@ internal sealed class Page(PairedContext context)
     [
         (Location, "loop", Loop),
         (Location, ThreadsTable, Threads),
-        (Location, "backlog", [.. BacklogMeasure.Titles(context.Plan)]),
+        (Location, "awaited", [.. TasksMeasure.Titles, .. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
         (Location, "first", [.. FirstAnswerMeasure.Titles]),
         (Appendix, "leases", [.. LeaseMeasure.Titles]),

@@ -44,12 +44,12 @@ internal static class SchedulingMeasure
         int time = (int)plan.ThreadTime.TotalMilliseconds;
         foreach (DaemonPriority priority in DaemonPriority.All)
         {
-            await RunBesideAsync(priority, CallersTable.Load.One);
-            await RunBesideAsync(priority, CallersTable.Load.Four);
-            await RunBesideAsync(priority, CallersTable.Load.Sixteen);
+            await MeasureAsync(priority, CallersTable.Load.One);
+            await MeasureAsync(priority, CallersTable.Load.Four);
+            await MeasureAsync(priority, CallersTable.Load.Sixteen);
         }
 
-        async Task RunBesideAsync(DaemonPriority priority, CallersTable.Load load)
+        async Task MeasureAsync(DaemonPriority priority, CallersTable.Load load)
         {
             if (await context.GetDaemonAsync(priority) is not { } node)
             {
@@ -58,17 +58,23 @@ internal static class SchedulingMeasure
 
             string situation = CallersTable.Situation(priority, Threads, load);
             Series[] series = ThreadsMeasure.AddSeries(context, situation, Goal.None, Goal.None);
-            NodeProcess[] busy =
-                [.. Enumerable.Range(0, load.Processes).Select(_ => StartBusyProcess(node, first, second))];
-            try
-            {
-                string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
-                await RunPinnedAsync(node, [first, second], child, series);
-            }
-            finally
-            {
-                await Task.WhenAll(busy.Select(static process => process.DisposeAsync().AsTask()));
-            }
+            string[] child = ChildCommands.Command("threads", Threads, plan.Pairs, warmUp, time, node.Pid);
+            await RunBesideAsync(node, load, [first, second], child, series);
+        }
+    }
+
+    // Runs a child that prints pairs, while busy processes share its processors.
+    public static async Task RunBesideAsync(
+        CorosyncNode node, CallersTable.Load load, int[] processors, string[] child, Series[] series)
+    {
+        NodeProcess[] busy = [.. Enumerable.Range(0, load.Processes).Select(_ => StartBusyProcess(node, processors))];
+        try
+        {
+            await RunPinnedAsync(node, processors, child, series);
+        }
+        finally
+        {
+            await Task.WhenAll(busy.Select(static process => process.DisposeAsync().AsTask()));
         }
     }
 

@@ -54,6 +54,14 @@ internal class Exchange : PendingRequest
         return false;
     }
 
+    // Takes the answer to an equal request in place of its own.
+    protected void CopyAnswerOf(Exchange answered)
+    {
+        _buffer = Reserve(_bufferLength)[.._bufferLength];
+        _answerLength = answered._answerLength;
+        answered.Answer.CopyTo(_buffer[_answerStart..]);
+    }
+
     // Called if an answer is longer than its buffer, which then has the beginning. Returns the length to keep.
     protected virtual int Shorten(Span<byte> buffer, int length) =>
         LongMessage.Shorten(buffer, length, IpcStage.Request);

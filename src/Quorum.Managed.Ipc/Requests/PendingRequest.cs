@@ -18,11 +18,7 @@ internal readonly record struct RequestLimits(
 // allocates nothing.
 internal abstract class PendingRequest : IResettable, IValueTaskSource
 {
-    // Most messages are short and fit into this object's own buffer. A longer message borrows a buffer and returns it,
-    // so that the pool does not keep the memory of the longest messages that there ever were.
-    private const int OwnBufferSize = 512;
-
-    private readonly byte[] _ownBuffer = new byte[OwnBufferSize];
+    private byte[]? _ownBuffer;
     private byte[]? _borrowedBuffer;
 
     // The caller's code never runs on the thread that ends the request.
@@ -52,6 +48,10 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
     // The token of the ValueTask that the caller awaits. It changes with each use of this object. So a task that is
     // awaited twice throws, instead of taking the answer of the next caller.
     public short Version => _source.Version;
+
+    // Most messages are short and fit into this object's own buffer. A longer message borrows a buffer and returns it,
+    // so that the pool does not keep the memory of the longest messages that there ever were.
+    protected virtual int OwnBufferSize => 512;
 
     // Does what can be done without waiting. Returns whether the request has ended. Only the holder of the channel's
     // turn calls it. Until a part of the request is sent, each step calls ThrowIfGivenUp.
@@ -134,7 +134,7 @@ internal abstract class PendingRequest : IResettable, IValueTaskSource
     // was returned before, which must not be used any more.
     protected Memory<byte> Reserve(int length)
     {
-        byte[] present = _borrowedBuffer ?? _ownBuffer;
+        byte[] present = _borrowedBuffer ?? (_ownBuffer ??= new byte[OwnBufferSize]);
         if (length <= present.Length)
         {
             return present;

@@ -6,8 +6,9 @@ namespace Quorum.Managed.Ipc;
 internal static class RequestPool<T>
     where T : PendingRequest, new()
 {
-    // How many callers can wait at the same time before a call allocates memory.
-    private const int MostKept = 64;
+    // How many callers can wait at the same time before a call allocates memory. A web server has a caller for
+    // each of its requests. After such a crowd the pool keeps less than 1 MB.
+    private const int MostKept = 1024;
 
     private static readonly DefaultObjectPool<T> Pool = new(new DefaultPooledObjectPolicy<T>(), MostKept);
 

@@ -13,8 +13,9 @@ public sealed class WaitingAllocationTests
 
     // A service can have as many requests of its own under way, and all ask on one connection.
     [Test]
-    public Task GetQuorateAsync_of_eight_callers_that_wait_on_a_connection_allocates_nothing() =>
-        AssertNothingAsync(callers: 8);
+    public Task GetQuorateAsync_of_callers_that_share_an_answer_allocates_nothing(
+        [Values(8, 1000)] int callers, [Values] bool cancellable) =>
+        AssertNothingAsync(callers, cancellable: cancellable);
 
     // A thread of the pool waits for about 50 ms. After that, a timer looks for the answer.
     [Test]
