@@ -156,6 +156,19 @@ public class HandshakeTests(IpcConnectionType transport) : RawDaemonFixture(tran
     }
 
     [Test]
+    public async Task Connect_to_a_daemon_that_stalls_within_its_answer_times_out()
+    {
+        IpcConnectionOptions options = Options with { ConnectTimeout = TimeSpan.FromMilliseconds(200) };
+        Task<IpcConnection> connecting = Task.Run(() => IpcConnection.Connect(options));
+        using RawPeer peer = Daemon.Accept();
+
+        // On a busy machine, the client may have given up already.
+        _ = peer.Socket.Send(new byte[100], SocketFlags.None, out _);
+        IpcException e = (await Assert.ThrowsAsync<IpcException>(() => Wait.ForAsync(connecting)))!;
+        Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT));
+    }
+
+    [Test]
     public async Task ConnectAsync_that_is_cancelled_ends_at_once()
     {
         using CancellationTokenSource cancel = new();

@@ -86,6 +86,9 @@ public class QuorumConnectionTests(bool async) : QuorumConnectionFixture
     [TestCase("00000000 00000000 20000000 00000000 01000000 00000000", Description = "a body is missing")]
     [TestCase("00000000 00000000 18000000 00000000 01000000 00000000", Description = "success without a body")]
     [TestCase("00000000 00000000 ffffff7f 00000000 01000000 00000000 01000000 00000000", Description = "a wrong size")]
+    [TestCase("00000000 00000000 1f000000 00000000 01000000 00000000 01000000 00000000", Description = "size is 31")]
+    [TestCase("00000000 00000000 ffffffff 00000000 01000000 00000000 01000000 00000000", Description = "size is -1")]
+    [TestCase("00000000 00000000 20000000 00000000 01000000 00000000 0100", Description = "half a field")]
     [TestCase("00000000 00000000", Description = "half a header")]
     [TestCase("", Description = "nothing")]
     public async Task GetQuorate_with_a_malformed_response_closes_the_connection_for_good(string response)
