@@ -77,8 +77,8 @@ class Container(Program):
             self.cluster.everywhere(manual.block("docs/install.md", "uidgid.uid.1654"))
             return self
         dockerfile = self.files / "Dockerfile"
-        if variant == "pacemaker":
-            option = manual.span(PAGE, "--leader-source")
+        if variant in ("pacemaker", "election"):
+            option = manual.span(PAGE, "--leader-source").replace("pacemaker", variant)
             leader = '"--leader=billing",'
             dockerfile.write_text(dockerfile.read_text().replace(leader, f'{leader}"{option}",'))
         commands = manual.block("samples/Container/README.md", "docker build").replace("docker", self.engine)
@@ -192,7 +192,7 @@ def test_container_of_an_unchanged_image_runs_hardened_below_the_exec_of_the_nod
 @for_each(ENGINES)
 def test_container_comes_back_unless_it_is_meant_to_stay_stopped(cluster, engine):
     cluster.boot()
-    container = Container(cluster, engine, stop_time=3).make_image("exec").enable()
+    container = Container(cluster, engine, stop_time=3).make_image("exec", "election").enable()
     with container.undisturbed():
         cluster.start_pacemaker()
         container.leader().run("pcs node standby --wait; pcs node unstandby; systemctl restart pacemaker")
