@@ -4,7 +4,7 @@ using Quorum.Managed.Benchmarks.Support;
 
 namespace Quorum.Managed.Benchmarks.Paired;
 
-// The manual's tables of threads that call in a loop, and the titles of their series. A row is a situation, and a
+// The tables of threads that call in a loop, and the titles of their series. A row is a situation, and a
 // column is a way to use our library.
 internal static class CallersTable
 {
@@ -15,15 +15,6 @@ internal static class CallersTable
     public const string Blocking = "each, with `Blocking`";
 
     private static readonly string[] Ways = [Shared, Own, Blocking];
-
-    private static readonly (string Figure, string Heading)[] Tables =
-        [(Throughput, "calls a second (higher is better)"), (Slowest, "slowest call (lower is better)")];
-
-    public static IEnumerable<string> Titles =>
-        from table in Tables
-        from situation in Situations
-        from way in Ways
-        select Title(table.Figure, situation, way);
 
     private static IEnumerable<string> Situations =>
         from priority in DaemonPriority.All
@@ -37,24 +28,25 @@ internal static class CallersTable
     public static string Title(string figure, string situation, string way) =>
         $"{figure}, {situation}, {way} (native: a handle each)";
 
-    public static string Text(Func<string, Series> find)
+    public static IEnumerable<string> Titles(string figure) =>
+        from situation in Situations
+        from way in Ways
+        select Title(figure, situation, way);
+
+    public static string Text(string figure, Func<string, Series> find)
     {
-        return string.Join('\n', Tables.Select(table => Table(table.Figure, table.Heading)));
-
-        string Table(string figure, string heading)
+        string heading = figure == Slowest ? "slowest call (lower is better)" : "calls a second (higher is better)";
+        StringBuilder text = new($"| {heading} | libquorum | {string.Join(" | ", Ways)} |\n");
+        text.Append("|---|--:|--:|--:|--:|\n");
+        foreach (string situation in Situations)
         {
-            StringBuilder text = new($"| {heading} | libquorum | {string.Join(" | ", Ways)} |\n");
-            text.Append("|---|--:|--:|--:|--:|\n");
-            foreach (string situation in Situations)
-            {
-                Series[] row = Array.ConvertAll(Ways, way => find(Title(figure, situation, way)));
-                string native = Report.Amount(row[0].Native, row[0].Unit);
-                string ratios = string.Join(" | ", row.Select(Report.RatioWithRange));
-                text.Append(CultureInfo.InvariantCulture, $"| {situation} | {native} | {ratios} |\n");
-            }
-
-            return text.ToString();
+            Series[] row = Array.ConvertAll(Ways, way => find(Title(figure, situation, way)));
+            string native = Report.Amount(row[0].Native, row[0].Unit);
+            string ratios = string.Join(" | ", row.Select(Report.RatioWithRange));
+            text.Append(CultureInfo.InvariantCulture, $"| {situation} | {native} | {ratios} |\n");
         }
+
+        return text.ToString();
     }
 
     // The busy processes beside the threads. Of two processors, one process leaves one free, and four leave none.

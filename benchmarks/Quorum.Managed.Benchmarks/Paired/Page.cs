@@ -10,10 +10,11 @@ internal sealed class Page(PairedContext context)
     public const string Location = "docs/benchmarks.md";
     private const string Appendix = "benchmarks/README.md";
     private const string ThreadsTable = "callers";
+    private const string SlowestTable = "slowest";
 
     // What a user of the client cares about. The report begins with these rows too.
     public static IReadOnlyList<(string Label, string Title)> First =>
-        [.. Loop, .. Client, .. FirstAnswerMeasure.Titles, .. Threads, .. TasksMeasure.Titles];
+        [.. Loop, .. Client, .. FirstAnswerMeasure.Titles, .. Threads(CallersTable.Throughput), .. TasksMeasure.Titles];
 
     private static (string Label, string Title)[] Loop =>
     [
@@ -33,9 +34,6 @@ internal sealed class Page(PairedContext context)
         ("from a change to its callback", "event latency, paced, p50"),
         ("waiting events read a second", "event drain, all in the ring"),
     ];
-
-    // CallersTable arranges these rows in columns.
-    private static (string Label, string Title)[] Threads => [.. CallersTable.Titles.Select(title => (title, title))];
 
     private static (string Label, string Title)[] More =>
     [
@@ -79,7 +77,8 @@ internal sealed class Page(PairedContext context)
     private (string File, string Name, (string Label, string Title)[] Rows)[] Tables =>
     [
         (Location, "loop", Loop),
-        (Location, ThreadsTable, Threads),
+        (Location, ThreadsTable, Threads(CallersTable.Throughput)),
+        (Appendix, SlowestTable, Threads(CallersTable.Slowest)),
         (Location, "awaited", [.. TasksMeasure.Titles, .. BacklogMeasure.Titles(context.Plan)]),
         (Location, "client", Client),
         (Location, "first", [.. FirstAnswerMeasure.Titles]),
@@ -131,7 +130,12 @@ internal sealed class Page(PairedContext context)
 
                 if (rows.All(row => Find(row.Title) is not null))
                 {
-                    string table = name == ThreadsTable ? CallersTable.Text(title => Find(title)!) : Table(rows);
+                    string table = name switch
+                    {
+                        ThreadsTable => CallersTable.Text(CallersTable.Throughput, title => Find(title)!),
+                        SlowestTable => CallersTable.Text(CallersTable.Slowest, title => Find(title)!),
+                        _ => Table(rows),
+                    };
                     page = $"{before}{start}\n\n{table}\n{machine.Sentence}\n\n<!-- end -->{after}";
                     renewed.Add(name);
                 }
@@ -144,6 +148,10 @@ internal sealed class Page(PairedContext context)
 
         return renewed;
     }
+
+    // CallersTable arranges these rows in columns.
+    private static (string Label, string Title)[] Threads(string figure) =>
+        [.. CallersTable.Titles(figure).Select(title => (title, title))];
 
     private string Table((string Label, string Title)[] rows)
     {
