@@ -17,11 +17,9 @@ public sealed record SimulatorFault
 
     internal FaultKind Kind { get; }
 
-    internal long Number { get; private init; }
+    internal int Number { get; private init; }
 
     internal TimeSpan Delay { get; private init; }
-
-    internal ReadOnlyMemory<byte> Bytes { get; private init; }
 
     // int.MaxValue means until the fault is lifted.
     internal int Count { get; private init; } = int.MaxValue;
@@ -48,36 +46,6 @@ public sealed record SimulatorFault
     /// <param name="delay">How long the simulator waits before it answers a handshake.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault SlowHandshake(TimeSpan delay) => new(FaultKind.SlowHandshake) { Delay = delay };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service answers each handshake with the specified bytes, and sends nothing
-    /// after them.
-    /// </summary>
-    /// <param name="bytes">The bytes to send instead of the answer. A valid answer is 12328 bytes long.</param>
-    /// <returns>The fault.</returns>
-    public static SimulatorFault GarbageHandshake(ReadOnlyMemory<byte> bytes) =>
-        new(FaultKind.GarbageHandshake) { Bytes = bytes.ToArray() };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service sends only the beginning of its answer to each handshake, and then
-    /// closes the connection.
-    /// </summary>
-    /// <param name="bytes">
-    /// How many bytes of the answer are sent before the connection is closed. The complete answer is 12328 bytes long,
-    /// so use 0 to 12327.
-    /// </param>
-    /// <returns>The fault.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="bytes"/> is negative.</exception>
-    public static SimulatorFault TruncateHandshake(int bytes) =>
-        new(FaultKind.TruncateHandshake) { Number = NotNegative(bytes, nameof(bytes)) };
-
-    /// <summary>
-    /// Creates a fault in which the ring buffers of each new connection to the quorum service claim to be larger than
-    /// their files. A client that does not check the size is killed by SIGBUS. This fault has no effect on the socket
-    /// transport.
-    /// </summary>
-    /// <returns>The fault.</returns>
-    public static SimulatorFault ShortRingFiles() => new(FaultKind.ShortRingFiles) { Number = 1 << 20 };
 
     /// <summary>Creates a fault in which the quorum service handles each request late.</summary>
     /// <param name="delay">How long the simulator waits before it handles a request.</param>
@@ -131,61 +99,6 @@ public sealed record SimulatorFault
     /// <param name="error">The error to answer with, for example <see cref="CorosyncError.TryAgain"/>.</param>
     /// <returns>The fault.</returns>
     public static SimulatorFault AnswerError(CorosyncError error) => new(FaultKind.AnswerError) { Number = (int)error };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service sends only the beginning of each answer. The header still contains
-    /// the size of the complete answer.
-    /// </summary>
-    /// <param name="bytes">How many bytes of each answer are sent. Must not be negative.</param>
-    /// <returns>The fault.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="bytes"/> is negative.</exception>
-    public static SimulatorFault TruncateAnswer(int bytes) =>
-        new(FaultKind.TruncateAnswer) { Number = NotNegative(bytes, nameof(bytes)) };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service writes a wrong size into the header of each answer.
-    /// </summary>
-    /// <param name="size">The wrong size, in bytes.</param>
-    /// <returns>The fault.</returns>
-    public static SimulatorFault AnswerSize(int size) => new(FaultKind.AnswerSize) { Number = size };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service writes a wrong message id into the header of each answer.
-    /// </summary>
-    /// <param name="id">The wrong id.</param>
-    /// <returns>The fault.</returns>
-    public static SimulatorFault AnswerId(int id) => new(FaultKind.AnswerId) { Number = id };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service corrupts the client's ring buffer by storing each answer with a
-    /// wrong magic number. That number normally marks an entry in the ring buffer as complete.
-    /// </summary>
-    /// <param name="magic">The wrong magic number. Defaults to 0xDEADBEEF.</param>
-    /// <returns>The fault.</returns>
-    /// <remarks>
-    /// After a corrupt answer, the connection cannot deliver any further answers. This fault has no effect on the
-    /// socket transport.
-    /// </remarks>
-    public static SimulatorFault ChunkMagic(uint magic = 0xDEADBEEF) => new(FaultKind.ChunkMagic) { Number = magic };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service corrupts the client's ring buffer by storing each answer in an entry
-    /// whose size field is wrong.
-    /// </summary>
-    /// <param name="size">The wrong size, in bytes.</param>
-    /// <returns>The fault.</returns>
-    /// <remarks>
-    /// After a corrupt answer, the connection cannot deliver any further answers. This fault has no effect on the
-    /// socket transport.
-    /// </remarks>
-    public static SimulatorFault ChunkSize(uint size) => new(FaultKind.ChunkSize) { Number = size };
-
-    /// <summary>
-    /// Creates a fault in which the quorum service sends each answer twice. The client finds the duplicate where it
-    /// expects the answer to its next request.
-    /// </summary>
-    /// <returns>The fault.</returns>
-    public static SimulatorFault AnswerTwice() => new(FaultKind.AnswerTwice);
 
     /// <summary>
     /// Creates a fault in which every service tells its clients to hold back their requests, as corosync does during a
@@ -243,12 +156,6 @@ public sealed record SimulatorFault
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(value, name);
         return value;
     }
-
-    private static int NotNegative(int value, string name)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(value, name);
-        return value;
-    }
 }
 
 // Which member of SimulatorFault made a fault.
@@ -260,24 +167,13 @@ internal enum FaultKind
     Refuse,
     SilentHandshake,
     SlowHandshake,
-    GarbageHandshake,
-    TruncateHandshake,
-    ShortRingFiles,
 
-    // Faults before a request is answered.
+    // Faults of a request.
     Slow,
     Hang,
     FlowControl,
     NoAnswer,
     Disconnect,
     Die,
-
-    // Faults of an answer.
     AnswerError,
-    TruncateAnswer,
-    AnswerSize,
-    AnswerId,
-    AnswerTwice,
-    ChunkMagic,
-    ChunkSize,
 }

@@ -33,27 +33,17 @@ public sealed class FaultTests(IpcConnectionType transport) : FaultFixture(trans
         Assert.That(connection.GetQuorate(), Is.True);
     }
 
-    // Whether the client has to wait for the rest of the answer.
-    private static IEnumerable<TestCaseData> BrokenHandshakes() =>
-    [
-        new(SimulatorFault.SilentHandshake(), true),
-        new(SimulatorFault.TruncateHandshake(0), false),
-        new(SimulatorFault.TruncateHandshake(12327), false),
-        new(SimulatorFault.GarbageHandshake(new byte[100]), true),
-        new(SimulatorFault.GarbageHandshake(Enumerable.Repeat((byte)0x47, 12328).ToArray()), false),
-        new(SimulatorFault.SlowHandshake(Wait.Bound), true),
-        new(SimulatorFault.Hang(), true),
-    ];
+    private static IEnumerable<SimulatorFault> MissingHandshakes() =>
+        [SimulatorFault.SilentHandshake(), SimulatorFault.SlowHandshake(Wait.Bound), SimulatorFault.Hang()];
 
-    [TestCaseSource(nameof(BrokenHandshakes))]
-    public void Broken_handshake_is_an_error(SimulatorFault fault, bool isSilent)
+    [TestCaseSource(nameof(MissingHandshakes))]
+    public void Handshake_without_an_answer_times_out(SimulatorFault fault)
     {
         using (Simulator.Inject(fault))
         {
-            QuorumConnectionOptions options =
-                OptionsOf(Simulator) with { ConnectTimeout = isSilent ? Short : Wait.Bound };
+            QuorumConnectionOptions options = OptionsOf(Simulator) with { ConnectTimeout = Short };
             QuorumException e = Assert.Catch<QuorumException>(() => QuorumConnection.Connect(options))!;
-            Assert.That(e.Errno == Errno.ETIMEDOUT, Is.EqualTo(isSilent), e.Message);
+            Assert.That(e.Errno, Is.EqualTo(Errno.ETIMEDOUT), e.Message);
         }
 
         using QuorumConnection connection = Connect();
@@ -62,11 +52,6 @@ public sealed class FaultTests(IpcConnectionType transport) : FaultFixture(trans
 
     private static IEnumerable<SimulatorFault> BrokenAnswers() =>
     [
-        SimulatorFault.TruncateAnswer(10),
-        SimulatorFault.TruncateAnswer(26),
-        SimulatorFault.AnswerSize(31),
-        SimulatorFault.AnswerSize(-1),
-        SimulatorFault.AnswerId(9),
         SimulatorFault.Disconnect(),
         SimulatorFault.Die(),
         SimulatorFault.AnswerError(CorosyncError.TryAgain),

@@ -41,20 +41,15 @@ public sealed class HostileClientTests() : FaultFixture(IpcConnectionType.Shared
         Simulator.Cluster.SetQuorate(null);
     }
 
-    [TestCase(RawClient.WriteIndex, Outside)]
-    [TestCase(RawClient.ReadIndex, Outside)]
-    [TestCase(RawClient.WriteIndex, uint.MaxValue)]
-    public void Damaged_answer_goes_where_the_simulator_writes_and_not_where_the_client_says(int field, uint value)
+    [TestCase(Outside)]
+    [TestCase(uint.MaxValue)]
+    public void Answer_goes_where_the_simulator_writes_and_not_where_the_client_says(uint writeIndex)
     {
         using RawClient client = RawClient.Connect(Simulator);
-        client.Rings[1].Header.Write(field, value);
-        using (Simulator.Inject(SimulatorFault.ChunkMagic()))
-        {
-            client.Send(Ask);
-            client.WaitForAnswers(1);
-        }
-
-        Assert.That(client.Rings[1].Data.ReadUInt32(4), Is.EqualTo(0xDEADBEEF));
+        client.Rings[1].Header.Write(RawClient.WriteIndex, writeIndex);
+        client.Send(Ask);
+        client.WaitForAnswers(1);
+        Assert.That(client.Rings[1].Data.ReadUInt32(4), Is.EqualTo(RawRing.Committed));
     }
 
     [TestCase(uint.MaxValue, 0xA1A1A1A1u)]

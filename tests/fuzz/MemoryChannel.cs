@@ -35,7 +35,7 @@ internal sealed class MemoryChannel : ServerChannel
 
     public override int TryReadRequest(Span<byte> destination) => -1;
 
-    public override void Respond(ReadOnlySpan<byte> response, uint? wrongSize = null, uint? wrongMagic = null)
+    public override void Respond(ReadOnlySpan<byte> response)
     {
         ThrowIfDisposed();
         _ = _responseWriter.TryWrite(response);

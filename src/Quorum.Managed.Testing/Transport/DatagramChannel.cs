@@ -65,8 +65,7 @@ internal sealed class DatagramChannel : ServerChannel
         return length;
     }
 
-    // A datagram has neither size nor magic.
-    public override void Respond(ReadOnlySpan<byte> response, uint? wrongSize = null, uint? wrongMagic = null)
+    public override void Respond(ReadOnlySpan<byte> response)
     {
         if (_requests.Send(response, SocketFlags.None, out _) == response.Length)
         {

@@ -9,7 +9,7 @@ internal sealed class FaultList(Lock mutex, Action changed)
     public bool IsHung => Find(FaultKind.Hang) is not null;
 
     // The flow control word of the clients: 0 lets requests through, any other value stops them.
-    public int FlowControl => (int)(Find(FaultKind.FlowControl)?.Fault.Number ?? 0);
+    public int FlowControl => Find(FaultKind.FlowControl)?.Fault.Number ?? 0;
 
     // Takes the mutex. Disposing the result lifts the fault.
     public IDisposable Add(SimulatorFault fault)

@@ -26,8 +26,6 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
         ConnectRequest request = ConnectRequest.Read(received);
         ConnectResponse response;
         SimulatorFault? slow;
-        SimulatorFault? garbage;
-        SimulatorFault? truncate;
         lock (server.Mutex)
         {
             if (connection.IsClosed)
@@ -41,18 +39,14 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
             }
 
             slow = connection.TakeFault(FaultKind.SlowHandshake);
-            garbage = connection.TakeFault(FaultKind.GarbageHandshake);
-            truncate = connection.TakeFault(FaultKind.TruncateHandshake);
             response = Grant(request);
         }
 
         await Task.Delay(slow?.Delay ?? TimeSpan.Zero, server.Stopping).ConfigureAwait(false);
         byte[] answer = new byte[ConnectResponse.Size];
         response.WriteTo(answer);
-        ReadOnlyMemory<byte> sent = garbage?.Bytes ?? answer;
-        int length = (int)Math.Min(truncate?.Number ?? int.MaxValue, sent.Length);
-        _ = await setup.SendAsync(sent[..length], server.Stopping).ConfigureAwait(false);
-        if (response.Error != 0 || truncate is not null)
+        _ = await setup.SendAsync(answer, server.Stopping).ConfigureAwait(false);
+        if (response.Error != 0)
         {
             return false;
         }
@@ -75,7 +69,7 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
         try
         {
             PeerCredentials client = SetupSocket.PeerCredentialsOf(setup);
-            int error = connection.TakeFault(FaultKind.Refuse) is { } refuse ? (int)refuse.Number
+            int error = connection.TakeFault(FaultKind.Refuse) is { } refuse ? refuse.Number
                 : !server.Allows(client) ? Errno.EACCES
                 // Answers like a daemon whose /dev/shm is full. This library's clients never ask for that much.
                 : maxMessageSize > IpcConnectionOptions.LargestMaxMessageSize ? Errno.ENOSPC
@@ -102,11 +96,7 @@ internal sealed class Handshake(SimulatorServer server, SimulatorConnection conn
         {
             channel = server.Options.Transport == IpcConnectionType.Socket
                 ? new DatagramChannel(directory, maxMessageSize, server.Options.Inside)
-                : new SharedMemoryChannel(
-                    setup,
-                    directory,
-                    maxMessageSize,
-                    extraWords: (uint)(connection.TakeFault(FaultKind.ShortRingFiles)?.Number ?? 0));
+                : new SharedMemoryChannel(setup, directory, maxMessageSize);
         }
         catch
         {

@@ -15,9 +15,8 @@ internal abstract class ServerChannel(ChannelDirectory directory) : IDisposable
     // Copies the next request and returns its length, or -1 if there is none.
     public abstract int TryReadRequest(Span<byte> destination);
 
-    // Sends a response. If the response does not fit, it is lost, as with the real daemon. For tests, a chunk
-    // in a ring can be given a wrong size and a wrong magic.
-    public abstract void Respond(ReadOnlySpan<byte> response, uint? wrongSize = null, uint? wrongMagic = null);
+    // Sends a response. If the response does not fit, it is lost, as with the real daemon.
+    public abstract void Respond(ReadOnlySpan<byte> response);
 
     // Returns false when the channel is full.
     public abstract bool TrySendEvent(ReadOnlySpan<byte> message);

@@ -28,15 +28,14 @@ internal sealed unsafe class SharedMemoryChannel : ServerChannel
     private readonly RingWriter _events;
     private int _unsentDoorbells;
 
-    // extraWords: by how much the rings claim to be larger than their files.
-    public SharedMemoryChannel(Socket setup, ChannelDirectory directory, uint maxMessageSize, uint extraWords)
+    public SharedMemoryChannel(Socket setup, ChannelDirectory directory, uint maxMessageSize)
         : base(directory)
     {
         _setup = setup;
         _setup.Blocking = false;
-        _requestRing = CreateRing("request", maxMessageSize, extraWords);
-        _responseRing = CreateRing("response", maxMessageSize, extraWords);
-        _eventRing = CreateRing("event", maxMessageSize, extraWords);
+        _requestRing = CreateRing("request", maxMessageSize);
+        _responseRing = CreateRing("response", maxMessageSize);
+        _eventRing = CreateRing("event", maxMessageSize);
         _requests = new RingReader(_requestRing);
         _responses = new RingWriter(_responseRing);
         _events = new RingWriter(_eventRing);
@@ -52,30 +51,7 @@ internal sealed unsafe class SharedMemoryChannel : ServerChannel
 
     public override int TryReadRequest(Span<byte> destination) => _requests.TryRead(destination);
 
-    // A damaged chunk is written without the ring's writer, so the writer's index does not move, and no more responses
-    // can be sent afterwards. The position comes from the writer and not from the ring's header, because the client can
-    // write any number there.
-    public override void Respond(ReadOnlySpan<byte> response, uint? wrongSize = null, uint? wrongMagic = null)
-    {
-        if (wrongSize is null && wrongMagic is null)
-        {
-            _ = _responses.TryWrite(response);
-            return;
-        }
-
-        RingMemory ring = _responseRing;
-        uint index = _responses.Index;
-        if (response.Length + RingLayout.ChunkMarginBytes > (long)ring.Capacity * sizeof(uint))
-        {
-            return;
-        }
-
-        ring.CopyIn(index + RingLayout.ChunkHeaderWords, response);
-        ring.Word(index + RingLayout.ChunkSize) = wrongSize ?? (uint)response.Length;
-        Volatile.Write(ref ring.WriteIndex, ring.Next(index, (uint)response.Length));
-        Volatile.Write(ref ring.Word(index + RingLayout.ChunkMagic), wrongMagic ?? RingLayout.MagicCommitted);
-        ring.Semaphore.Post();
-    }
+    public override void Respond(ReadOnlySpan<byte> response) => _ = _responses.TryWrite(response);
 
     public override bool TrySendEvent(ReadOnlySpan<byte> message)
     {
@@ -117,7 +93,7 @@ internal sealed unsafe class SharedMemoryChannel : ServerChannel
         base.Dispose();
     }
 
-    private RingMemory CreateRing(string name, uint maxMessageSize, uint extraWords)
+    private RingMemory CreateRing(string name, uint maxMessageSize)
     {
         string headerPath = Directory.PathOf(name) + "-header";
         string dataPath = Directory.PathOf(name) + "-data";
@@ -126,7 +102,7 @@ internal sealed unsafe class SharedMemoryChannel : ServerChannel
         byte* data = Directory.CreateFile(dataPath, bytes);
         RingMemory ring = new(
             header, data, (uint)(bytes / sizeof(uint)), new SemaphoreDialect(SemaphoreKind.Glibc));
-        *(uint*)(header + RingLayout.WordSize) = ring.Capacity + extraWords;
+        *(uint*)(header + RingLayout.WordSize) = ring.Capacity;
         WriteText(header + RingLayout.HeaderPath, headerPath);
         WriteText(header + RingLayout.DataPath, dataPath);
         *(int*)(header + RingLayout.Semaphore + SemaphoreDialect.LayoutWord) = ProcessShared;

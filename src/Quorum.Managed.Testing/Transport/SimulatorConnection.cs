@@ -180,9 +180,8 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
         if (answer is not null && _channel is { } channel)
         {
             Span<byte> message = Write(answer);
-            Respond(
-                server.Options.Outgoing is { } outgoing ? outgoing.Answer(service.Name, message.ToArray()) : message,
-                channel);
+            channel.Respond(
+                server.Options.Outgoing is { } outgoing ? outgoing.Answer(service.Name, message.ToArray()) : message);
         }
 
         // Sending the events before the answer may have shown that the client's event ring is corrupt.
@@ -207,28 +206,6 @@ internal sealed class SimulatorConnection(SimulatorServer server, Service servic
         {
             // The real daemon would use whatever follows in the ring.
             return StatusResponse.Refusal.WriteTo;
-        }
-    }
-
-    private void Respond(Span<byte> answer, ServerChannel channel)
-    {
-        ResponseHeader header = ResponseHeader.Read(answer);
-        _ = (header with
-        {
-            Id = (int?)TakeFault(FaultKind.AnswerId)?.Number ?? header.Id,
-            Size = (int?)TakeFault(FaultKind.AnswerSize)?.Number ?? header.Size,
-        }).WriteTo(answer);
-        if (TakeFault(FaultKind.TruncateAnswer) is { } truncate)
-        {
-            answer = answer[..(int)Math.Min(truncate.Number, answer.Length)];
-        }
-
-        uint? wrongSize = (uint?)TakeFault(FaultKind.ChunkSize)?.Number;
-        uint? wrongMagic = (uint?)TakeFault(FaultKind.ChunkMagic)?.Number;
-        channel.Respond(answer, wrongSize, wrongMagic);
-        if (wrongSize is null && wrongMagic is null && TakeFault(FaultKind.AnswerTwice) is not null)
-        {
-            channel.Respond(answer);
         }
     }
 
