@@ -4,16 +4,16 @@ using Quorum.Managed.TestSupport;
 
 namespace Quorum.Managed.Tests;
 
-// What it costs a program that asks once to look for a left-over two_node, or for too many votes.
+// What it costs a program that asks once to look for the package's file, a left-over two_node, or too many votes.
 public sealed class SingleQuestionCostTests : SimulatorFixture
 {
-    [TestCase(1, 1, false, ExpectedResult = 3)]
+    [TestCase(1, 1, false, ExpectedResult = 4)]
     [TestCase(2, 2, true, ExpectedResult = 2)]
     [TestCase(2, 1, true, ExpectedResult = 2)]
     [TestCase(3, 3, false, ExpectedResult = 1)]
     [TestCase(3, 3, true, ExpectedResult = 1)]
     [TestCase(3, 2, false, ExpectedResult = 3)]
-    public async Task<int> Healthy_cluster_costs_at_most_three_more_requests(int nodes, int members, bool isTwoNode)
+    public async Task<int> Healthy_cluster_costs_at_most_four_more_requests(int nodes, int members, bool isTwoNode)
     {
         await using QuorumSimulator node =
             QuorumSimulator.Start(new() { Cluster = new SimulatedCluster(nodes), Outgoing = this });
