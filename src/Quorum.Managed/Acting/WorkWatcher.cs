@@ -20,20 +20,23 @@ internal sealed class WorkWatcher : IDisposable
     private readonly IActingPeriod _period;
     private readonly Moment _toldAt;
     private readonly StopRule _rule;
+    private readonly Action _lookIfDue;
     private readonly IExpiryTimer? _timer;
 
     // When the pool first had a thread on which the work could end. Null if the pool could start no thread.
     private readonly Task<Moment>? _served;
     private bool _wasExtended;
+    private Moment? _nextLook;
     private volatile string? _problem;
 
     public WorkWatcher(PeriodWork work, IActingPeriod period)
     {
         (_work, _period, _toldAt) = (work, period, work.Time.Now());
         _rule = new(_toldAt, work.Grace, work.HasDefaultGrace, period.IsSimulated);
+        _lookIfDue = LookIfDue;
         _served = NullAtThreadLimit(() => Task.Factory.StartNew(
             work.Time.Now, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default));
-        _timer = NullAtThreadLimit(() => ExpiryThread.Create(work.Time, Look));
+        _timer = NullAtThreadLimit(() => ExpiryThread.Create(work.Time, LookAtFirstAndThis));
         LookAt(_rule.FirstLook);
     }
 
@@ -48,7 +51,11 @@ internal sealed class WorkWatcher : IDisposable
     // Known once the work is overdue.
     public bool MayEndProcess { get; private set; }
 
-    public void Dispose() => _timer?.Dispose();
+    public void Dispose()
+    {
+        _timer?.Dispose();
+        _period.Calls.ForgetOverdue(_lookIfDue);
+    }
 
     private static T? NullAtThreadLimit<T>(Func<T> start)
         where T : class
@@ -63,6 +70,34 @@ internal sealed class WorkWatcher : IDisposable
         }
     }
 
+    // Thousands of calls can become overdue at once, and the expiry thread needs seconds for them on a busy machine.
+    // The first of them decides when the process ends, so its next look must not wait behind the others.
+    private void LookAtFirstAndThis()
+    {
+        if (_period.Calls.LookAtFirstOverdue is { } lookAtFirst && lookAtFirst != _lookIfDue)
+        {
+            lookAtFirst();
+        }
+
+        Look();
+    }
+
+    private void LookIfDue()
+    {
+        Moment now = _work.Time.Now();
+        bool isDue;
+        lock (_lock)
+        {
+            isDue = _nextLook <= now;
+        }
+
+        // Without a timer, each look would begin another series of looks.
+        if (isDue && _timer is not null)
+        {
+            Look();
+        }
+    }
+
     private void Look()
     {
         Moment now = _work.Time.Now();
@@ -72,6 +107,7 @@ internal sealed class WorkWatcher : IDisposable
         lock (_lock)
         {
             next = _rule.Decide(facts, now);
+            _nextLook = next.NextLook;
             _wasExtended |= next.Action == StopAction.Wait;
             becomesOverdue = next.Action >= StopAction.Throw && _problem is null;
             if (becomesOverdue)
@@ -84,6 +120,11 @@ internal sealed class WorkWatcher : IDisposable
         if (becomesOverdue && MayEndProcess)
         {
             FailureExit.ReplaceAbort(_work.Ended, FindReasonAtCrash);
+        }
+
+        if (MayEndProcess)
+        {
+            _period.Calls.OfferOverdue(_lookIfDue);
         }
 
         if (next.Action >= StopAction.StopHost)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Quorum.Managed.TestSupport;
 
@@ -273,6 +274,49 @@ public sealed class PeriodWorkTests
 
         end.SetResult();
         Assert.That(await Wait.ForErrorAsync(run), waits ? Is.Null : Is.InstanceOf<TimeoutException>());
+    }
+
+    // The look at the first overdue call is the one that ends the process. Each look asks for a debugger.
+    [Test]
+    public async Task End_of_the_process_does_not_wait_for_calls_that_become_overdue_later()
+    {
+        SuspendableTimeProvider time = new();
+        Period period = new() { IsSimulated = false, IsLost = true };
+        TaskCompletionSource end = new();
+        ConcurrentQueue<int> looks = new();
+        List<Task> runs = [];
+        foreach (int call in Enumerable.Range(0, 3))
+        {
+            using CancellationTokenSource stop = new();
+            PeriodWork work = new(_ => Task.WhenAll(stop.CancelAsync(), end.Task), Second, false, time, null)
+            {
+                Owner = time,
+                ExitDelay = TimeSpan.FromDays(1),
+                IsDebugged = () =>
+                {
+                    looks.Enqueue(call);
+                    return false;
+                },
+            };
+            runs.Add(work.RunAsync(period, stop.Token));
+            await Wait.UntilAsync(() => work.Watcher is not null, "the cancellation");
+            time.Advance(Second / 100);
+        }
+
+        time.Advance(Second - (3 * Second / 100));
+        looks.Clear();
+
+        // The thread of the timers has fallen behind.
+        time.Jump(Second);
+        time.Advance(TimeSpan.Zero);
+
+        foreach (Task run in runs)
+        {
+            Assert.That(await Wait.ForErrorAsync(run), Is.InstanceOf<TimeoutException>());
+        }
+
+        end.SetResult();
+        Assert.That(looks.First(), Is.Zero);
     }
 
     private static PeriodWork WorkOf(Func<CancellationToken, Task> work, TimeProvider time) =>
