@@ -34,7 +34,7 @@ public sealed partial record QuorumMonitorOptions
             + $"ProbeInterval = {ProbeInterval}, Assurance = {Assurance}, LeaseMargin = {LeaseMargin}, "
             + $"RecoverySettleTime = {RecoverySettleTime}, IncludeVotes = {IncludeVotes}, "
             + $"IncludeNames = {IncludeNames}, ReconnectDelay = {ReconnectDelay}, "
-            + $"ReconnectMaxDelay = {ReconnectMaxDelay}, UnobservedError = {UnobservedError}, "
+            + $"ReconnectMaxDelay = {ReconnectMaxDelay}, UnobservedError = {UnobservedError?.GetType()}, "
             + $"ExitDelay = {ExitDelay}");
         return true;
     }
@@ -80,7 +80,7 @@ public sealed partial record LeaderElectionOptions
         _ = builder.Append(
             Invariant.Numbers,
             $"Source = {Source}, LeaseDuration = {LeaseDuration}, Value = {Value}, ExitDelay = {ExitDelay}, "
-            + $"Connection = {Connection}, UnobservedError = {UnobservedError}");
+            + $"Connection = {Connection}, UnobservedError = {UnobservedError?.GetType()}");
         return true;
     }
 }
