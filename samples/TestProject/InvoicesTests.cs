@@ -5,7 +5,7 @@ namespace Samples.TestProject;
 
 public sealed class InvoicesTests
 {
-    // With this time, the fake refuses a step or a stop that is too long for an elected leader, as a real election does.
+    // With this time, the fake refuses a step or a stop that is too long for an elected leader.
     // Lead() without a time stands for a leader that Pacemaker has chosen, and would accept both.
     private static readonly TimeSpan Elected = TimeSpan.FromSeconds(2);
 

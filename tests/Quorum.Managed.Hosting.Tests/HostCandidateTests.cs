@@ -100,7 +100,7 @@ public sealed class HostCandidateTests : HostFixture
         using CancellationTokenRegistration handler = LifetimeOf(host).ApplicationStopping.Register(() =>
         {
             _election.Lead();
-            _ = SpinWait.SpinUntil(() => _job.Runs > 1 || _job.ExecuteTask!.IsCompleted, Bound);
+            Wait.UntilAsync(() => _job.Runs > 1 || _job.ExecuteTask!.IsCompleted, "the term").GetAwaiter().GetResult();
         });
 
         BeginToStop(host);
