@@ -197,7 +197,8 @@ public sealed class LeaderTests
 
         await UntilFileAsync(1, "1\n");
         await UntilFileAsync(3, "0\n");
-        Assert.That(((await idle.GetAsync(Path())).Code, (await working.GetAsync(Path())).Code), Is.EqualTo((503, 200)));
+        Assert.That(
+            ((await idle.GetAsync(Path())).Code, (await working.GetAsync(Path())).Code), Is.EqualTo((503, 200)));
     }
 
     private async Task UntilDetailsAsync(GatewayProcess gateway, int program, int? standbys, int elsewhere = 0)

@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace Quorum.Managed.Cli;
 
 // wait --standby: returns when this node's process of an election can stop. It asks as "quorum leaders" does, again and
@@ -16,6 +18,10 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
 
     private static readonly Answer Unanswered = new(ExitCodes.Unknown, "no answer has come yet");
 
+    // --timeout limits the whole wait, and a request that hangs must not use it up.
+    private readonly QuorumConnectionOptions _options =
+        options with { RequestTimeout = new QuorumConnectionOptions().RequestTimeout };
+
     // The answer to the last question; null if the state has not been quorate since.
     private Answer? _last;
 
@@ -25,6 +31,33 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
             Codes = noQuorum.Codes,
         }
         : _last ?? Unanswered;
+
+    public static Option<string?> AddOptionTo(Command command)
+    {
+        Option<string?> option = new("--standby")
+        {
+            HelpName = "NAME",
+            Description = "Wait until this node's process of the election NAME can stop: this node is quorate, and "
+                + "another node leads or has a standby that is ready. With Pacemaker, this does not check whether the "
+                + "resource can move. If --timeout expires first, the exit code is 1, or 2 if the answer is unknown.",
+        };
+        command.Add(option);
+        return option;
+    }
+
+    public static void Check(string name, bool hasLeader)
+    {
+        if (hasLeader)
+        {
+            throw new UsageException("--standby and --leader ask different questions. Give only one of them.");
+        }
+
+        if (!LeaderElection.IsName(name))
+        {
+            throw new UsageException(
+                $"--standby: '{name}' is not a valid election name: use 1 to 64 letters, digits, _ and -.");
+        }
+    }
 
     public async Task<int> RunAsync(
         CommandHost host, TimeSpan? timeout, bool json, bool isQuiet, CancellationToken cancellationToken)
@@ -45,7 +78,8 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
         if (!answer.IsYes && (!isQuiet || answer.ExitCode == ExitCodes.Unknown))
         {
             string verdict = answer.ExitCode == ExitCodes.Unknown ? "cannot tell whether another" : "no other";
-            host.WriteError($"{verdict} node is ready for {name} after {Durations.Format(timeout!.Value)}: {answer.Text}");
+            host.WriteError(
+                $"{verdict} node is ready for {name} after {Durations.Format(timeout!.Value)}: {answer.Text}");
         }
 
         if ((answer.IsYes || json) && !isQuiet)
@@ -56,7 +90,8 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
             _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
         }
 
-        if (answer is { IsYes: true, Standbys.Leader: { Source: LeaderSource.Pacemaker, IsThisNode: true } } && !isQuiet)
+        if (!isQuiet
+            && answer is { IsYes: true, Standbys.Leader: { Source: LeaderSource.Pacemaker, IsThisNode: true } })
         {
             host.WriteError(PacemakerNote);
         }
@@ -69,7 +104,8 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
         string leader = LeaderText.NameOf(standbys.Leader);
         (int exitCode, string text) = standbys switch
         {
-            { Leader.IsThisNode: true, Successor: { } ready } => (ExitCodes.Done, $"a standby on {ready.Node} is ready"),
+            { Leader.IsThisNode: true, Successor: { } ready } =>
+                (ExitCodes.Done, $"a standby on {ready.Node} is ready"),
             { Leader.IsThisNode: false, HasLeaderAnswered: true } => (ExitCodes.Done, $"{leader} leads"),
             { Leader.IsThisNode: false, ProgramLeads: true } =>
                 (ExitCodes.Unknown, $"the leader on {leader} does not answer"),
@@ -111,7 +147,7 @@ internal sealed class StandbyWait(string name, QuorumMonitor monitor, QuorumConn
     {
         try
         {
-            LeaderList list = await LeaderList.FindAsync(options, TimeProvider.System, cancellationToken);
+            LeaderList list = await LeaderList.FindAsync(_options, TimeProvider.System, cancellationToken);
             if (!list.Elections.Contains(name, StringComparer.Ordinal))
             {
                 return new(ExitCodes.NotQuorate, LeaderText.NoSuchElection(name, list.Elections));

@@ -18,14 +18,7 @@ internal static class WaitCommand
             "Wait until this node is quorate and is also the leader of the election NAME. This only watches the "
             + "election, and does not take part in it. If --timeout expires while this node is not the leader, the "
             + "exit code is 1, or 2 if the state is unknown.");
-        Option<string?> standby = new("--standby")
-        {
-            HelpName = "NAME",
-            Description = "Wait until this node's process of the election NAME can stop: this node is quorate, and "
-                + "another node leads or has a standby that is ready. With Pacemaker, this does not check whether the "
-                + "resource can move. If --timeout expires first, the exit code is 1, or 2 if the answer is unknown.",
-        };
-        command.Add(standby);
+        Option<string?> standby = StandbyWait.AddOptionTo(command);
         Option<bool> quiet = Quiet.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
@@ -35,12 +28,8 @@ internal static class WaitCommand
             await using QuorumMonitor monitor = arguments.Create(result, host.WriteError);
             if (result.GetValue(standby) is { } name)
             {
-                CheckStandby(name, arguments.HasLeader(result));
-
-                // --timeout limits the whole wait, and a request that hangs must not use it up.
-                QuorumConnectionOptions options =
-                    arguments.Connection(result) with { RequestTimeout = new QuorumConnectionOptions().RequestTimeout };
-                return await new StandbyWait(name, monitor, options)
+                StandbyWait.Check(name, arguments.HasLeader(result));
+                return await new StandbyWait(name, monitor, arguments.Connection(result))
                     .RunAsync(host, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);
             }
 
@@ -50,54 +39,52 @@ internal static class WaitCommand
                     host, election, monitor, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);
             }
 
-            monitor.Start();
-            using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(daemon.GivenTimeout(result) ?? Timeout.InfiniteTimeSpan);
-            QuorumSnapshot last;
-            try
-            {
-                last = await WaitAsync(monitor, !isQuiet ? host.WriteError : static _ => { }, limit.Token);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                // Quorum can come at this very moment.
-                last = monitor.Current;
-            }
-
-            StatusReport report = StatusReport.Of(last);
-            if (!last.IsQuorate)
-            {
-                string problem = $"not quorate after {Durations.Format(daemon.GivenTimeout(result)!.Value)}: {last}";
-                report = report with { Error = CommandHost.OneLine(problem) };
-                if (!isQuiet || last.State == QuorumState.Unknown)
-                {
-                    host.WriteError(problem);
-                }
-            }
-
-            if ((last.IsQuorate || json) && !isQuiet)
-            {
-                string line = json ? StatusJson.Of(report) : $"{QuorateText.Of(true)}, basis {report.Basis}";
-                _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
-            }
-
-            return ExitCodes.For(last.State);
+            return await WaitForQuorumAsync(
+                host, monitor, daemon.GivenTimeout(result), json, isQuiet, cancellationToken);
         });
         return command;
     }
 
-    private static void CheckStandby(string name, bool hasLeader)
+    private static async Task<int> WaitForQuorumAsync(
+        CommandHost host,
+        QuorumMonitor monitor,
+        TimeSpan? timeout,
+        bool json,
+        bool isQuiet,
+        CancellationToken cancellationToken)
     {
-        if (hasLeader)
+        monitor.Start();
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
+        QuorumSnapshot last;
+        try
         {
-            throw new UsageException("--standby and --leader ask different questions. Give only one of them.");
+            last = await WaitAsync(monitor, !isQuiet ? host.WriteError : static _ => { }, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // Quorum can come at this very moment.
+            last = monitor.Current;
         }
 
-        if (!LeaderElection.IsName(name))
+        StatusReport report = StatusReport.Of(last);
+        if (!last.IsQuorate)
         {
-            throw new UsageException(
-                $"--standby: '{name}' is not a valid election name: use 1 to 64 letters, digits, _ and -.");
+            string problem = $"not quorate after {Durations.Format(timeout!.Value)}: {last}";
+            report = report with { Error = CommandHost.OneLine(problem) };
+            if (!isQuiet || last.State == QuorumState.Unknown)
+            {
+                host.WriteError(problem);
+            }
         }
+
+        if ((last.IsQuorate || json) && !isQuiet)
+        {
+            string line = json ? StatusJson.Of(report) : $"{QuorateText.Of(true)}, basis {report.Basis}";
+            _ = host.TryWrite(writer => writer.WriteLine(line), CommandHost.NoLimit);
+        }
+
+        return ExitCodes.For(last.State);
     }
 
     private static async Task<QuorumSnapshot> WaitAsync(

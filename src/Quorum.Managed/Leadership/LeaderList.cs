@@ -142,7 +142,11 @@ internal sealed class LeaderList(
 
     private async Task CloseBoardAsync(CpgConnection? board)
     {
-        await (board?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        if (board is not null)
+        {
+            await board.DisposeAsync().ConfigureAwait(false);
+        }
+
         _ = OpenBoards.Release();
     }
 

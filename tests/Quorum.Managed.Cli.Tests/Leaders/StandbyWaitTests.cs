@@ -201,7 +201,9 @@ public sealed class StandbyWaitTests
             if (words is [_, _, var group])
             {
                 _ = await JoinAsync(
-                    node, group is "elects" ? ElectionGroups.Candidates(Name) : ElectionGroups.NamedByPacemaker(Name), id);
+                    node,
+                    group is "elects" ? ElectionGroups.Candidates(Name) : ElectionGroups.NamedByPacemaker(Name),
+                    id);
             }
 
             _answering.Add(AnswerAsync(await JoinAsync(node, ElectionGroups.Board(Name), id), AnswerOf(words[1])));
@@ -213,8 +215,8 @@ public sealed class StandbyWaitTests
     {
         await foreach (CpgNotification notification in board.ReadNotificationsAsync(_stop.Token))
         {
-            if (answer is not null
-                && (IsQuestion(notification) || (notification is CpgGroupChanged && Notice.TryRead(answer) is not null)))
+            bool greets = notification is CpgGroupChanged && Notice.TryRead(answer) is not null;
+            if (answer is not null && (greets || IsQuestion(notification)))
             {
                 await board.SendAsync(answer, _stop.Token);
             }

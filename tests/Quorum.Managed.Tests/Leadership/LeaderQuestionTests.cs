@@ -160,7 +160,8 @@ public sealed class LeaderQuestionTests : SimulatorFixture
         Nodes.Cluster.Thaw(1);
 
         Assert.That(
-            (await Wait.ForAsync(Task.WhenAll(calls))).Distinct().Count(), Is.EqualTo(SharedLeaderLists.MostAtOnce + 1));
+            (await Wait.ForAsync(Task.WhenAll(calls))).Distinct().Count(),
+            Is.EqualTo(SharedLeaderLists.MostAtOnce + 1));
     }
 
     // A caller that passes on what is left of its own time has other options in each call.
