@@ -18,13 +18,31 @@ def install_corosync(node):
 
 
 def until_alone(node):
-    node.until("quorum check")
-    assert node.run("quorum status").splitlines()[-1] == warning()
+    node.until("quorum check 2>&1 | grep 'that its package starts'")
+    assert not node.succeeds("quorum status")
 
 
 def until_members(node, command, pattern, count):
     node.until(f"[ $({command} | grep -c '{pattern}') = {count} ]")
     assert warning() not in node.run("quorum status")
+
+
+def test_steps_for_one_machine_give_it_quorum_and_leave_a_real_cluster_alone(cluster):
+    member, _, single = cluster.boot(3)
+    steps = manual.block(INSTALL, "--no-upgrade")
+    install_corosync(single)
+    until_alone(single)
+    single.run(steps)
+    single.until("quorum check")
+    assert single.run("quorum status").splitlines()[-1] == warning()
+    single.run("quorum exec --leader trial -- true")
+
+    # Many real clusters have kept the package's name.
+    member.run(f"sed -i 's/cluster_name: .*/cluster_name: debian/' {FILE}")
+    for node in member, single:
+        before = node.run(f"cat {FILE}"), node.show("corosync", "MainPID")
+        assert "configured already" in node.run(steps)
+        assert (node.run(f"cat {FILE}"), node.show("corosync", "MainPID")) == before
 
 
 def test_new_cluster_and_new_node_leave_the_cluster_of_one_that_the_package_starts(cluster):
