@@ -307,7 +307,8 @@ public enum QuorumAssurance
     /// <summary>
     /// The monitor trusts corosync's answer only after checking that no recent hang or pause of corosync has made it
     /// outdated. It does not trust a quorum that a minority has only because <c>two_node: 1</c> is left over in a
-    /// cluster of more than two nodes, or because corosync miscounts more than 509 votes. This is the default.
+    /// cluster of more than two nodes, or because corosync miscounts more than 509 votes. Nor does it trust the
+    /// cluster of one node that Debian's and Ubuntu's package starts. This is the default.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -330,7 +331,9 @@ public enum QuorumAssurance
     /// <remarks>
     /// <para>
     /// A lease is valid until <see cref="QuorumSnapshot.LeaseEnd"/>, even if this node is cut off in the meantime. Two
-    /// nodes have leases at the same time only while each of them counts the other as a member.
+    /// nodes have leases at the same time only while each of them counts the other as a member. By default, work
+    /// is cancelled about 1 s before the lease ends, and must stop in that time. See
+    /// <see cref="RunWhileQuorateOptions.Strict"/>.
     /// </para>
     /// <para>
     /// The drawback is an interruption when another node fails. This node then reports

@@ -27,7 +27,8 @@ public sealed class SharedThreadsTests : SimulatorFixture
         [Values(QuorumAssurance.Live, QuorumAssurance.Leased)] QuorumAssurance assurance)
     {
         await using QuorumMonitor monitor = Start(1, new() { Assurance = assurance });
-        await AssertStopsWithoutRenewalAsync(work => monitor.RunWhileQuorateAsync(work, new() { Restart = false }));
+        RunWhileQuorateOptions options = new() { Restart = false, Strict = false };
+        await AssertStopsWithoutRenewalAsync(work => monitor.RunWhileQuorateAsync(work, options));
     }
 
     [Test]
