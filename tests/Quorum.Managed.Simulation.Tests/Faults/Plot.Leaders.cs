@@ -72,6 +72,7 @@ internal sealed partial class Plot
         await CalmAsync();
 
         // Later scenes expect the durations of the seed.
+        world.Checker.NoteChange();
         world.Processes.FindAll(process => process.Node == other).ForEach(static process => process.Terminate());
         await Scheduler.Sleep(Glance);
     }
