@@ -116,8 +116,8 @@ copy Requests Registered RequestQueue 'removed.Registration.Unregister\(\)' 'tru
 # A call takes the answer to a request that was sent before it began.
 copy Requests OldAnswer SharedExchange 'next.Number > _lastSharer \|\| ' ''
 # The calls that may share an answer are counted just after its request was sent.
-copy Requests LateCount SharedExchange 'if \(!IsSent\).*return base.TryStep\(channel\);' \
-    'if (IsSent) return base.TryStep(channel); base.TryStep(channel); _lastSharer = channel.LastAwaitedNumber; return false;'
+copy Requests LateCount SharedExchange 'if \(!IsSent\)\s+\{([^}]*)\}' \
+    'if (!IsSent) { base.TryStep(channel); \1 return false; }'
 # A call that has failed passes on the answer that it never got.
 copy Requests SharedFailure RequestChannel 'failure is null \&\& ' ''
 # A call takes a shared answer after its timeout.
