@@ -10,7 +10,8 @@ public sealed class UnreadableValueTests : EvaluatorFixture
 
     private static readonly CmapValue[] OddValues =
     [
-        CmapValue.Of("many"), new(CmapValueType.F64, "1"), new(CmapValueType.I32, "-1"), new(CmapValueType.Binary, "00"),
+        CmapValue.Of("many"), new(CmapValueType.F64, "1"), new(CmapValueType.I32, "-1"),
+        new(CmapValueType.Binary, "00"),
     ];
 
     private static readonly string[] KeysOfVotes =

@@ -40,7 +40,8 @@ public sealed class ClusterOfOneTests : SimulatorFixture
         await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Live);
         QuorumSnapshot now = monitor.Current;
         await PassUntilAsync(
-            () => (now = monitor.Current) is { IsExclusive: true } or { UnknownReason: QuorumUnknownReason.NotExclusive },
+            () => (now = monitor.Current)
+                is { IsExclusive: true } or { UnknownReason: QuorumUnknownReason.NotExclusive },
             "an answer");
 
         Assert.That(now.State, Is.EqualTo(QuorumState.Unknown));
