@@ -62,10 +62,9 @@ internal sealed class ClusterPoller : IAsyncDisposable
             return await _statistics.UseAsync(
                 (cmap, stop) => LinkStatistics.ReadAsync(cmap, view, stop), cancellationToken);
         }
-        catch (Exception e) when (e is QuorumException or InvalidOperationException or OverflowException)
+        catch (QuorumException)
         {
-            // Either the daemon has gone, which the view shows, or a number has an unexpected type. The next round
-            // connects again.
+            // Either the daemon has gone, which the view shows, or a number has an unexpected type.
             return [];
         }
     }
