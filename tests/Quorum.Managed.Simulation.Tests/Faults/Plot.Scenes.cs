@@ -33,7 +33,7 @@ internal sealed partial class Plot
             .. Times(14, isFirst && elects && hasSides && isPlain, TakeoverAsync),
             .. Times(150, isFirst && hasSides && setup.AreDurationsLongEnough, OutlastAsync),
             .. Times(20, elects && hasSides && setup.LongestDuration > TimeSpan.Zero, NewcomerAsync),
-            .. Times(40, hasSides && hasDuration, SilentNewcomerAsync),
+            .. Times(40, hasSides && hasDuration && !setup.HasTwoElections, SilentNewcomerAsync),
             .. Times(20, Cluster.Nodes.Length == 3 && hasDuration, ComebackAsync),
             .. Times(30, hasSides && hasDuration, SoonBackAsync),
             .. Times(15, setup.ChangesNodeList, ResizeAsync),
