@@ -138,7 +138,7 @@ public sealed class AheadOfTimeTests
             new("MSBUILDDISABLENODEREUSE", "1"), new("RunAnalyzers", "false"),
             .. command is ["dotnet", "tool", ..] ? cache : [],
         ];
-        await using NodeProcess process = NodeProcess.Start(command, environment, keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(command, environment);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
         return result.Output;

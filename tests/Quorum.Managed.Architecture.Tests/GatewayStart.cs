@@ -15,9 +15,7 @@ internal static partial class GatewayStart
             [
                 program, "--listen", "0", "--endpoint", simulator.Endpoint, "--assurance", "live",
                 "--state-file", stateFile,
-            ],
-            [],
-            keepOutput: true);
+            ]);
         await Wait.UntilAsync(
             () => ListeningLine().IsMatch(gateway.Error) || gateway.HasExited, "the gateway listening");
         Assert.That(gateway.HasExited, Is.False, gateway.Error);

@@ -142,8 +142,7 @@ public sealed class InstalledProgramTests
                 "env", "-u", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", Path.Combine(folder, "Installed"),
                 .. arguments,
             ],
-            [WithoutIcu, new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [WithoutIcu, new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
 
     // The cache of the other tests has other packages of this version.
     private async Task<string> PublishAsync(string name, params string[] arguments)

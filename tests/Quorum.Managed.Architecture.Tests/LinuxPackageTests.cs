@@ -280,8 +280,7 @@ public sealed class LinuxPackageTests
         await RunAsync("install", "-D", "/bin/true", $"{programs}/{RuntimeInformation.RuntimeIdentifier}/quorum");
         await using NodeProcess process = NodeProcess.Start(
             [Path.Combine(Repository.Root, "deploy/packages.sh"), programs],
-            [new("QUORUM_PROGRAMS", programs)],
-            keepOutput: true);
+            [new("QUORUM_PROGRAMS", programs)]);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.EqualTo(1));
         Assert.That(result.Error, Does.Contain("has no licences in it"));
@@ -315,8 +314,7 @@ public sealed class LinuxPackageTests
         Requirement.Check(
             Corosync.IsInstalled(program) ? null : $"{program} is not installed", Assert.Ignore, Assert.Fail);
         string packages = await StandInsAsync();
-        await using NodeProcess process = NodeProcess.Start(
-            ["bash", "-c", $"{program} {options} {packages}/{files}"], [], keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(["bash", "-c", $"{program} {options} {packages}/{files}"]);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         string[] errors =
         [
@@ -338,7 +336,7 @@ public sealed class LinuxPackageTests
 
     private static async Task<string> RunAsync(params string[] command)
     {
-        await using NodeProcess process = NodeProcess.Start(command, [], keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(command);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, $"{string.Join(' ', command)}: {result.Output}{result.Error}");
         return result.Output;

@@ -156,8 +156,7 @@ public sealed class PackageTests
         string folder = Path.Combine(PackageFeed.Folder, "by-script");
         await using NodeProcess pack = NodeProcess.Start(
             ["bash", Path.Combine(Repository.Root, "deploy/pack.sh"), folder, Id],
-            [new("MSBUILDDISABLENODEREUSE", "1"), new("RunAnalyzers", "false")],
-            keepOutput: true);
+            [new("MSBUILDDISABLENODEREUSE", "1"), new("RunAnalyzers", "false")]);
         CommandResult result = await pack.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         await ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(folder).Single(), folder);

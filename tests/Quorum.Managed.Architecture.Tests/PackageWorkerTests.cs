@@ -199,8 +199,7 @@ public sealed class PackageWorkerTests
         {
             NodeProcess worker = NodeProcess.Start(
                 [.. program, onFailure],
-                [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-                keepOutput: true);
+                [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
             await ReadAsync(worker, "at work");
             return worker;
         }

@@ -35,8 +35,7 @@ public sealed partial class PageExampleTests
         await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
             Urgent.Command("dotnet", Path.Combine(project, "out/Example.dll")),
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await program.ReadUntilAsync(line => line.Contains(expected, StringComparison.Ordinal), Wait.Bound);
     }
 
@@ -60,8 +59,7 @@ public sealed partial class PageExampleTests
         using IDisposable refusal = simulator.Inject(SimulatorFault.Refuse(permissionDenied));
         await using NodeProcess program = NodeProcess.Start(
             ["dotnet", Path.Combine(project, "out/Example.dll")],
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await Wait.UntilAsync(
             () => program.HasExited || program.Error.Contains("refused", StringComparison.Ordinal), "the refusal");
         Assert.That(program.HasExited, Is.False, program.Error);

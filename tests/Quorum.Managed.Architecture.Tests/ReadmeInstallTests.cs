@@ -35,8 +35,7 @@ public sealed class ReadmeInstallTests
         await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
             Urgent.Command("dotnet", Path.Combine(Home, "out/service.dll")),
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await ReadAsync("quorate now: True");
         await ReadAsync("QuorumChanged { Quorate = True");
         simulator.Cluster.Partition([1], [2, 3]);

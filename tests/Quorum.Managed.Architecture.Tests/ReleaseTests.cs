@@ -168,7 +168,7 @@ public sealed class ReleaseTests
     {
         string target = Path.Combine(_folder, "refused");
         await using NodeProcess process = NodeProcess.Start(
-            ["bash", Path.Combine(_source, "deploy/release.sh"), version, target], [], keepOutput: true);
+            ["bash", Path.Combine(_source, "deploy/release.sh"), version, target]);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.EqualTo(1));
         Assert.That(result.Error, Does.Contain(message));
@@ -348,7 +348,7 @@ public sealed class ReleaseTests
     {
         // The build that these tests belong to has run the analyzers.
         await using NodeProcess process =
-            NodeProcess.Start(command, [new("RunAnalyzers", "false")], keepOutput: true);
+            NodeProcess.Start(command, [new("RunAnalyzers", "false")]);
         process.CloseInput();
         return await process.WaitAsync(Wait.BuildBound);
     }

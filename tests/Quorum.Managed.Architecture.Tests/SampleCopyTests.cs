@@ -66,8 +66,7 @@ public sealed class SampleCopyTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess service = NodeProcess.Start(
             ["dotnet", ProgramOf("Writer")],
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await ReadAsync("Worker running at");
         simulator.Cluster.Partition([1], [2, 3]);
         await ReadAsync("Worker ended");
@@ -86,8 +85,7 @@ public sealed class SampleCopyTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess service = NodeProcess.Start(
             ["dotnet", ProgramOf("Writer"), $"--contentRoot={root}"],
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await service.ReadUntilAsync(static line => line.Contains("is strict", StringComparison.Ordinal), Patience);
         await service.ReadUntilAsync(
             static line => line.Contains("Worker running at", StringComparison.Ordinal), Patience);
@@ -99,8 +97,7 @@ public sealed class SampleCopyTests
         await using QuorumSimulator simulator = QuorumSimulator.Start();
         await using NodeProcess program = NodeProcess.Start(
             ["dotnet", ProgramOf("Monitor")],
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await ReadAsync("step 1: this node may act");
         simulator.Cluster.Partition([1], [2, 3]);
         await ReadAsync("inquorate");
@@ -153,8 +150,7 @@ public sealed class SampleCopyTests
         await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
             Urgent.Command("dotnet", ProgramOf("Callbacks")),
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         Assert.That(await program.ReadLineAsync(Patience), Is.EqualTo("quorum type: Set"));
         await ReadRingAsync("members [1 2 3], joined [], left []", quorate: true);
         simulator.Cluster.Partition([1], [2, 3]);
@@ -183,8 +179,7 @@ public sealed class SampleCopyTests
         await using QuorumSimulator simulator = await WarmSimulator.StartAsync();
         await using NodeProcess program = NodeProcess.Start(
             Urgent.Command(["dotnet", ProgramOf(sample), .. arguments]),
-            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)],
-            keepOutput: true);
+            [new(QuorumEndpoint.EnvironmentVariable, simulator.Endpoint)]);
         await program.ReadUntilAsync(each => each.Contains(line, StringComparison.Ordinal), Patience);
     }
 

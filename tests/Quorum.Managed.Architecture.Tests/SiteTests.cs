@@ -21,14 +21,12 @@ public sealed class SiteTests
     {
         _folder = Directory.CreateTempSubdirectory("quorum-site-").FullName;
         string script = Path.Combine(Repository.Root, "docs/build.sh");
-        await using NodeProcess build = NodeProcess.Start(["bash", script], [], keepOutput: true);
+        await using NodeProcess build = NodeProcess.Start(["bash", script]);
         CommandResult built = await build.WaitAsync(Wait.BuildBound);
         Assert.That(built.ExitCode, Is.Zero, built.Output + built.Error);
         string site = Path.Combine(Repository.Root, "artifacts/site");
         _server = NodeProcess.Start(
-            ["python3", "-u", "-m", "http.server", "--bind", "127.0.0.1", "--directory", site, "0"],
-            [],
-            keepOutput: true);
+            ["python3", "-u", "-m", "http.server", "--bind", "127.0.0.1", "--directory", site, "0"]);
         // Serving HTTP on 127.0.0.1 port 40123 (http://127.0.0.1:40123/) ...
         string serving = await _server.ReadUntilAsync(
             static line => line.Contains("http://", StringComparison.Ordinal), Wait.Bound);

@@ -37,9 +37,7 @@ public sealed partial class AlertTests : SimulatedFixture
             [
                 "prometheus", $"--config.file={Folder}/prometheus.yml", $"--storage.tsdb.path={Folder}/data",
                 "--web.listen-address=127.0.0.1:0",
-            ],
-            [],
-            keepOutput: true);
+            ]);
         await Wait.UntilAsync(
             () => prometheus.Error.Contains("Server is ready", StringComparison.Ordinal) || prometheus.HasExited,
             "Prometheus");

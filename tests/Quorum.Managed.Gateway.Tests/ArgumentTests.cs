@@ -93,7 +93,7 @@ public sealed class ArgumentTests
         try
         {
             await using GatewayProcess first =
-                await GatewayProcess.StartAsync(NodeProcess.Start(listen, [], keepOutput: true));
+                await GatewayProcess.StartAsync(NodeProcess.Start(listen));
             Assert.That(first.Address, Is.EqualTo($"unix:{folder}/s"));
             CommandResult refused = await RunAsync(listen[1..]);
             Assert.That(refused.ExitCode, Is.EqualTo(2), refused.ToString());
@@ -102,7 +102,7 @@ public sealed class ArgumentTests
             first.Process.Signal(NodeProcess.Kill);
             await first.Process.WaitAsync(Wait.Bound);
             await using GatewayProcess second =
-                await GatewayProcess.StartAsync(NodeProcess.Start(listen, [], keepOutput: true));
+                await GatewayProcess.StartAsync(NodeProcess.Start(listen));
             Assert.That((await second.GetAsync("/livez")).Code, Is.EqualTo(200));
         }
         finally
@@ -140,7 +140,7 @@ public sealed class ArgumentTests
     private static async Task<CommandResult> RunAsync(params string[] arguments)
     {
         await using NodeProcess process =
-            NodeProcess.Start([GatewayProcess.Program, .. arguments], [], keepOutput: true);
+            NodeProcess.Start([GatewayProcess.Program, .. arguments]);
         return await process.WaitAsync(Wait.Bound);
     }
 }

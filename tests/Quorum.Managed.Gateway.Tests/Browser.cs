@@ -27,9 +27,7 @@ internal sealed partial class Browser : IAsyncDisposable
                 "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
                 "--hide-scrollbars", "--no-first-run", "--disable-background-networking",
                 "--user-data-dir=" + folder, "--remote-debugging-port=0", address,
-            ],
-            [],
-            keepOutput: true);
+            ]);
         Browser browser = new(process);
         try
         {

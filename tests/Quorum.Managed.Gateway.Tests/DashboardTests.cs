@@ -38,8 +38,7 @@ public sealed partial class DashboardTests : SimulatedFixture
         string[] command = [GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint];
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [.. command, "--assurance", "live", "--interval", "200ms", "--leader", "billing"],
-            pacemaker.ForGateway,
-            keepOutput: true));
+            pacemaker.ForGateway));
         await gateway.UntilAsync("quorate");
         GatewayAnswer answer = await gateway.GetUntilAsync(
             "/metrics",

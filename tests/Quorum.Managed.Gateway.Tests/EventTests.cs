@@ -119,7 +119,7 @@ public sealed class EventTests : SimulatedFixture
     {
         string address = "unix:" + Path.Combine(Folder, "socket");
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
-            [GatewayProcess.Program, "--listen", address, "--endpoint", Simulator.Endpoint], [], keepOutput: true));
+            [GatewayProcess.Program, "--listen", address, "--endpoint", Simulator.Endpoint]));
         await using NetworkStream stream = (NetworkStream)await gateway.ConnectAsync();
         stream.Socket.SendBufferSize = 4096;
         byte[] requests = [.. Enumerable.Repeat(Request, 128 * 1024 / Request.Length).SelectMany(static each => each)];

@@ -56,7 +56,7 @@ internal sealed partial class GatewayProcess : IAsyncDisposable
         File.ReadAllText($"/proc/{Process.Pid}/stat").Contains(") T ", StringComparison.Ordinal);
 
     public static Task<GatewayProcess> StartAsync(params string[] arguments) =>
-        StartAsync(NodeProcess.Start([Program, "--listen", "0", .. arguments], [], keepOutput: true));
+        StartAsync(NodeProcess.Start([Program, "--listen", "0", .. arguments]));
 
     /// <summary>Waits until a started process listens.</summary>
     /// <param name="process">The gateway.</param>

@@ -169,9 +169,7 @@ public sealed class HookTests : SimulatedFixture
             [
                 filter, $"{Errno.EACCES}", GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint,
                 "--assurance", "live", "--on-change", $"echo $QUORUM_STATE >>{Told}",
-            ],
-            [],
-            keepOutput: true));
+            ]));
         await UntilAsync("^quorate$");
     }
 
@@ -187,17 +185,13 @@ public sealed class HookTests : SimulatedFixture
                 $"touch {mounted} && mount --bind {mounted} /bin/sh && exec \"$@\"", "sh",
                 GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint, "--assurance", "live",
                 "--on-change", $"echo $QUORUM_STATE >>{Told}",
-            ],
-            [],
-            keepOutput: true));
+            ]));
         await gateway.UntilLoggedAsync("cannot be started");
         await using NodeProcess unmount = NodeProcess.Start(
             [
                 "nsenter", "--mount", "--target", gateway.Process.Pid.ToString(CultureInfo.InvariantCulture),
                 "umount", "/bin/sh",
-            ],
-            [],
-            keepOutput: true);
+            ]);
         Assert.That((await unmount.WaitAsync(Wait.Bound)).ExitCode, Is.Zero);
         await UntilAsync("^quorate$");
         Assert.That(gateway.Process.Error.Split("cannot be started"), Has.Length.EqualTo(2), "said once");

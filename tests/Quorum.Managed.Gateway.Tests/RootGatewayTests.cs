@@ -20,8 +20,7 @@ public sealed class RootGatewayTests : SimulatedFixture
         FakeCrmMon pacemaker = new(Folder, FakeCrmMon.Answer(node2: "online standby"), constraints: "<constraints/>");
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [.. root, .. start.Split(' '), GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint],
-            [pacemaker.SearchPath],
-            keepOutput: true));
+            [pacemaker.SearchPath]));
 
         GatewayAnswer status = await gateway.GetUntilAsync(
             "/status",

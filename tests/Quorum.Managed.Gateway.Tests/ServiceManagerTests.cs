@@ -19,8 +19,7 @@ public sealed class ServiceManagerTests : SimulatedFixture
                 GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint, "--assurance", "live",
                 "--state-file", Path.Combine(Folder, "state"), "--on-change", "true", "--on-change-timeout", "1m",
             ],
-            [new("NOTIFY_SOCKET", path), new("WATCHDOG_USEC", "30000000")],
-            keepOutput: true));
+            [new("NOTIFY_SOCKET", path), new("WATCHDOG_USEC", "30000000")]));
         string ready = await UntilAsync("READY=1\nSTATUS=");
         // It serves when it says so.
         Assert.That((await gateway.GetAsync("/livez")).Code, Is.EqualTo(200));
@@ -65,8 +64,7 @@ public sealed class ServiceManagerTests : SimulatedFixture
         using RawOldDaemon daemon = new(is2x: false);
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [GatewayProcess.Program, "--listen", "0", "--endpoint", daemon.Endpoint, "--assurance", "leased"],
-            [new("NOTIFY_SOCKET", path)],
-            keepOutput: true));
+            [new("NOTIFY_SOCKET", path)]));
         byte[] buffer = new byte[4096];
         string status = "";
         while (!status.Contains("There is no lease", StringComparison.Ordinal))
@@ -87,8 +85,7 @@ public sealed class ServiceManagerTests : SimulatedFixture
         manager.Bind(new UnixDomainSocketEndPoint(path));
         await using GatewayProcess gateway = await GatewayProcess.StartAsync(NodeProcess.Start(
             [GatewayProcess.Program, "--listen", "0", "--endpoint", "abstract:no-such-daemon"],
-            [new("NOTIFY_SOCKET", path), new("WATCHDOG_USEC", "100000")],
-            keepOutput: true));
+            [new("NOTIFY_SOCKET", path), new("WATCHDOG_USEC", "100000")]));
         int signs = 0;
 
         // A busy machine can hold the gateway up between two heartbeats, but it cannot make it faster.
@@ -115,18 +112,14 @@ public sealed class ServiceManagerTests : SimulatedFixture
             [
                 "sh", "-c", program, GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint,
                 "--state-file", "/proc/version",
-            ],
-            [],
-            keepOutput: true));
+            ]));
         await gateway.UntilLoggedAsync("cannot be written");
         string[] lines = gateway.Process.Error.Split('\n');
         Assert.That(lines, Has.Some.StartsWith("<6>").And.Some.Contains("Listening on"));
         Assert.That(lines, Has.Some.StartsWith("<3>").And.Contain("cannot be written"));
 
         await using NodeProcess refused = NodeProcess.Start(
-            ["sh", "-c", program, GatewayProcess.Program, "--listen", "192.0.2.1:80", "--allow-remote"],
-            [],
-            keepOutput: true);
+            ["sh", "-c", program, GatewayProcess.Program, "--listen", "192.0.2.1:80", "--allow-remote"]);
         Assert.That(
             (await refused.WaitAsync(Wait.Bound)).Error.Split('\n'),
             Has.Some.StartsWith("<3>quorum-gateway: cannot listen"));

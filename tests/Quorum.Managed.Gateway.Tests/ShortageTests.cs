@@ -19,8 +19,7 @@ public sealed class ShortageTests : SimulatedFixture
                 "sh", "-c", "ulimit -n 300; exec \"$@\"", "sh",
                 GatewayProcess.Program, "--listen", "0", "--endpoint", Simulator.Endpoint, "--assurance", "live",
             ],
-            [],
-            keepOutput: true));
+            []));
         List<Stream> idle = [];
         try
         {
@@ -63,8 +62,7 @@ public sealed class ShortageTests : SimulatedFixture
                 "sh", "-c", "ulimit -n 300; exec \"$@\"", "sh",
                 GatewayProcess.Program, "--listen", "unix:" + path, "--endpoint", Simulator.Endpoint,
             ],
-            [],
-            keepOutput: true);
+            []);
         List<Socket> idle = [];
         try
         {

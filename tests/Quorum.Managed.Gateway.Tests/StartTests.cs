@@ -45,8 +45,7 @@ public sealed class StartTests
                 "sh", "-c", "mkdir $0 && cd $0 && rmdir $0 && exec \"$@\"", gone,
                 GatewayProcess.Program, "--endpoint", "abstract:no-such-daemon", "--listen", "0",
             ],
-            new Dictionary<string, string> { ["ASPNETCORE_CONTENTROOT"] = gone, ["DOTNET_CONTENTROOT"] = gone },
-            keepOutput: true));
+            new Dictionary<string, string> { ["ASPNETCORE_CONTENTROOT"] = gone, ["DOTNET_CONTENTROOT"] = gone }));
         Assert.That((await gateway.GetAsync("/livez")).Code, Is.EqualTo(200));
     }
 
@@ -62,8 +61,7 @@ public sealed class StartTests
                 "sh", "-c", "umask $0; exec \"$@\"", umask,
                 GatewayProcess.Program, "--endpoint", "abstract:no-such-daemon", "--listen", "unix:" + socket,
             ],
-            [],
-            keepOutput: true));
+            []));
         Assert.That(Convert.ToString((int)new FileInfo(socket).UnixFileMode, 8), Is.EqualTo(mode));
     }
 
@@ -72,12 +70,12 @@ public sealed class StartTests
     public async Task State_file_that_is_no_plain_file_is_refused()
     {
         string pipe = Path.Combine(_folder, "pipe");
-        await using NodeProcess make = NodeProcess.Start(["mkfifo", pipe], [], keepOutput: true);
+        await using NodeProcess make = NodeProcess.Start(["mkfifo", pipe]);
         await make.WaitAsync(Wait.Bound);
         foreach (string path in (string[])[pipe, _folder, "/dev/null", "/dev/stderr", "/proc/self/fd/1"])
         {
             await using NodeProcess gateway = NodeProcess.Start(
-                [GatewayProcess.Program, "--listen", "0", "--state-file", path], [], keepOutput: true);
+                [GatewayProcess.Program, "--listen", "0", "--state-file", path]);
             CommandResult result = await gateway.WaitAsync(Wait.Bound);
             Assert.That(result.ExitCode, Is.EqualTo(64), path + result);
             Assert.That(result.Error, Does.Contain(path).And.Contain("is not a regular file"));
@@ -85,7 +83,5 @@ public sealed class StartTests
     }
 
     private NodeProcess Start(params string[] arguments) => NodeProcess.Start(
-        [GatewayProcess.Program, "--endpoint", "abstract:no-such-daemon", "--state-file", StateFile, .. arguments],
-        [],
-        keepOutput: true);
+        [GatewayProcess.Program, "--endpoint", "abstract:no-such-daemon", "--state-file", StateFile, .. arguments]);
 }

@@ -12,7 +12,7 @@ public sealed class DelayedExitTests
     public async Task Exit_waits_only_for_a_join_that_is_under_way(string state, string output)
     {
         await using NodeProcess program =
-            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, state], [], keepOutput: true);
+            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, state]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, output)), end.Error);
     }

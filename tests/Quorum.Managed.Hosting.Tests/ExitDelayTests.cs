@@ -25,7 +25,7 @@ public sealed class ExitDelayTests
     public async Task Process_is_ended_within_ExitDelay_if_its_work_is_too_late([Values("loss", "stop")] string ending)
     {
         await using NodeProcess program =
-            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, ending], [], keepOutput: true);
+            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument, ending]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
         Assert.That(end.Error, Does.Contain("The library ends this process"));
@@ -36,7 +36,7 @@ public sealed class ExitDelayTests
         [Values("loss", "stop", "resignation")] string ending)
     {
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", typeof(HungHost).Assembly.Location, Argument, ending, "returns"], [], keepOutput: true);
+            ["dotnet", typeof(HungHost).Assembly.Location, Argument, ending, "returns"]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((1, "Main returns\n")), end.Error);
         Assert.That(end.Error, Does.Contain("so the host stops").And.Contain("The work still runs"));

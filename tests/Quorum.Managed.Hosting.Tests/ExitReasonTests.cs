@@ -187,7 +187,7 @@ public sealed class ExitReasonTests : HostFixture
     public async Task Main_that_returns_between_the_exit_code_and_its_reason_waits_for_the_reason()
     {
         await using NodeProcess program =
-            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument], [], keepOutput: true);
+            NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.Output, Does.Contain("has failed"), end.Error);
     }

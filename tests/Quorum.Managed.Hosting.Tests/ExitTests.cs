@@ -20,8 +20,7 @@ public sealed class ExitTests
     {
         await using NodeProcess program = NodeProcess.Start(
             ["dotnet", typeof(HungHost).Assembly.Location, Argument, scene],
-            [new("DOTNET_Thread_DefaultStackSize", $"0x{Stack:x}")],
-            keepOutput: true);
+            [new("DOTNET_Thread_DefaultStackSize", $"0x{Stack:x}")]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
     }

@@ -41,7 +41,7 @@ public sealed class ExitWithoutHostTests
     public async Task Process_is_ended_only_if_overdue_work_may_act_beside_another(string kind, string story, int code)
     {
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story], [], keepOutput: true);
+            ["dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
     }
@@ -57,9 +57,7 @@ public sealed class ExitWithoutHostTests
         string kind, string story, int code)
     {
         await using NodeProcess program = NodeProcess.Start(
-            ["prlimit", "--core=0", "dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story],
-            [],
-            keepOutput: true);
+            ["prlimit", "--core=0", "dotnet", typeof(HungHost).Assembly.Location, Argument, kind, story]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(code), end.Error);
         Assert.That(end.Error, Does.Contain("Unhandled exception. System.TimeoutException: The work still runs"));
@@ -68,8 +66,7 @@ public sealed class ExitWithoutHostTests
     [Test]
     public async Task Main_that_returns_0_while_the_library_ends_the_process_gives_1()
     {
-        await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", typeof(HungHost).Assembly.Location, Argument], [], keepOutput: true);
+        await using NodeProcess program = NodeProcess.Start(["dotnet", typeof(HungHost).Assembly.Location, Argument]);
         CommandResult end = await program.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.EqualTo(1), end.Error);
     }

@@ -133,9 +133,7 @@ public sealed class FullPoolTests
                 [
                     "dotnet", typeof(BusyProgram).Assembly.Location, BusyProgram.Argument, nodes[1].Endpoint,
                     $"{guard}", name, $"{hasHost}",
-                ],
-                [],
-                keepOutput: true);
+                ]);
             Assert.That(await program.ReadLineAsync(Wait.Bound), Is.EqualTo("works"), program.Error);
             await PlayAsync(program);
         }

@@ -60,9 +60,7 @@ public sealed class HungWorkTests
         string kind = !leads ? "Quorate" : ending == Ending.Standby ? "Pacemaker" : "Election";
         await using NodeProcess host = NodeProcess.Start(
             ["dotnet", typeof(HungHost).Assembly.Location, nodes[1].Endpoint, $"{hang}", kind, name,
-                "ShutdownTimeoutSeconds=2"],
-            [],
-            keepOutput: true);
+                "ShutdownTimeoutSeconds=2"]);
         try
         {
             Assert.That(await host.ReadLineAsync(Wait.Bound), Is.EqualTo("works"), host.Error);

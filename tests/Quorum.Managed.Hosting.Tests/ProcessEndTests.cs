@@ -132,9 +132,7 @@ public sealed class ProcessEndTests
             [
                 .. wrapper ?? [], "dotnet", typeof(HungHost).Assembly.Location, nodes[1].Endpoint, $"{hang}", "Quorate",
                 "-", "Assurance=None", "MaxStaleness=10m", .. settings,
-            ],
-            [],
-            keepOutput: true);
+            ]);
         Assert.That(await host.ReadLineAsync(Wait.Bound), Is.EqualTo("works"), host.Error);
         await play(host, nodes);
         return await host.WaitAsync(Wait.Bound);

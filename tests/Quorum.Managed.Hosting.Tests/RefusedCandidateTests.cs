@@ -34,9 +34,7 @@ public sealed class RefusedCandidateTests
     {
         await using NodeProcess host = NodeProcess.Start(
             ["dotnet", typeof(HungHost).Assembly.Location, _nodes[1].Endpoint, $"{Hang.IgnoresTheToken}",
-                $"{LeaderSource.Automatic}", _name],
-            [],
-            keepOutput: true);
+                $"{LeaderSource.Automatic}", _name]);
 
         Assert.That(await host.ReadLineAsync(Wait.Bound), Is.EqualTo("the state is saved"), host.Error);
         CommandResult end = await host.WaitAsync(Wait.Bound);

@@ -86,7 +86,7 @@ public sealed class SampleTests
     {
         // Without a reader, opening the pipe never ends, whatever is cancelled.
         string pipe = Path.Combine(Path.GetTempPath(), $"quorum-owner-pipe-{Environment.ProcessId}");
-        await using (NodeProcess mkfifo = NodeProcess.Start(["mkfifo", pipe], [], keepOutput: true))
+        await using (NodeProcess mkfifo = NodeProcess.Start(["mkfifo", pipe]))
         {
             Assert.That((await mkfifo.WaitAsync(Patience)).ExitCode, Is.Zero);
         }
@@ -115,8 +115,7 @@ public sealed class SampleTests
         string folder = Path.Combine(Repository.Root, "samples", sample, "bin", Configuration, "net11.0");
         return NodeProcess.Start(
             ["dotnet", Path.Combine(folder, sample + ".dll"), .. arguments],
-            [new("Logging__Console__FormatterName", "simple")],
-            keepOutput: true);
+            [new("Logging__Console__FormatterName", "simple")]);
     }
 
     private static async Task<string> UntilAsync(string address, string expected)
@@ -137,7 +136,7 @@ public sealed class SampleTests
     private static async Task<string> CurlAsync(string address)
     {
         await using NodeProcess curl =
-            NodeProcess.Start(["curl", "-s", "--max-time", "10", address], [], keepOutput: true);
+            NodeProcess.Start(["curl", "-s", "--max-time", "10", address]);
         return (await curl.WaitAsync(Patience)).Output;
     }
 }

@@ -132,7 +132,7 @@ public abstract class ExecFixture
         [
             new(mark[0], mark[1]), new("FOLDER", Folder), new("QUORUM", string.Join(' ', Words([]))),
         ];
-        return NodeProcess.Start(command, environment, keepOutput: true);
+        return NodeProcess.Start(command, environment);
     }
 
     // On a busy machine the default grace could pass before the command has said "term". A lease limits the grace.

@@ -56,7 +56,7 @@ public sealed partial class GeneratedFileTests
         GeneratedTools.Require("groff", "groff-base");
         string path = Path.Combine(Folder, "man", $"quorum-{command}.1");
         CommandResult page = await CommandProcess.EndAsync(NodeProcess.Start(
-            ["groff", "-man", "-ww", "-Tascii", "-P-cbou", "-rLL=500n", "-rHY=0", path], [], keepOutput: true));
+            ["groff", "-man", "-ww", "-Tascii", "-P-cbou", "-rLL=500n", "-rHY=0", path]));
         Assert.That((page.ExitCode, page.Error), Is.EqualTo((0, "")));
         CommandRun help = await CommandRun.InvokeAsync(command, "--help");
         string shown = Spaces().Replace(page.Output, " ");

@@ -12,5 +12,5 @@ internal static class GeneratedTools
         Assert.Fail);
 
     public static async Task<CommandResult> RunAsync(params string[] command) =>
-        await CommandProcess.EndAsync(NodeProcess.Start(command, [], keepOutput: true));
+        await CommandProcess.EndAsync(NodeProcess.Start(command));
 }

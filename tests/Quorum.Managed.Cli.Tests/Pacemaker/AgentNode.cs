@@ -219,8 +219,7 @@ internal sealed class AgentNode : IDisposable
                 new("OCF_RESOURCE_INSTANCE", Resource),
                 .. parameters.Select(static parameter => parameter.Split('=', 2))
                     .Select(static words => KeyValuePair.Create("OCF_RESKEY_" + words[0], words[1])),
-            ],
-            keepOutput: true);
+            ]);
         agent.CloseInput();
         return agent;
     }

@@ -24,7 +24,7 @@ internal static class CommandProcess
 
     // Started by another program.
     public static NodeProcess StartUnder(string[] starter, params string[] args) =>
-        NodeProcess.Start([.. starter, .. Command(args)], [], keepOutput: true);
+        NodeProcess.Start([.. starter, .. Command(args)]);
 
     // With redirections, limits and pipes of bash: "$@" is the command.
     public static NodeProcess StartInShell(string script, params string[] args) =>
@@ -40,8 +40,7 @@ internal static class CommandProcess
         string words = string.Join(' ', Command(args).Select(Quote));
         return NodeProcess.Start(
             ["script", "-qefc", $"set -- {words}; {script}", log],
-            [new("TERM", "xterm"), new("SHELL", "/bin/bash")],
-            keepOutput: true);
+            [new("TERM", "xterm"), new("SHELL", "/bin/bash")]);
     }
 
     public static Task<CommandResult> RunInShellAsync(string script, params string[] args) =>

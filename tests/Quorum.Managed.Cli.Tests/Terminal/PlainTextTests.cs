@@ -15,7 +15,7 @@ public sealed class PlainTextTests
     {
         string words = string.Join(' ', Names.Select(static name => PlainText.ShellOption("--node", name)));
         CommandResult result = await CommandProcess.EndAsync(NodeProcess.Start(
-            ["bash", "-c", $"printf '%s<%s>' {PrintableText.Of(words)}"], [], keepOutput: true));
+            ["bash", "-c", $"printf '%s<%s>' {PrintableText.Of(words)}"]));
         Assert.That(result.Output.TrimEnd(), Is.EqualTo(string.Concat(Names.Select(static name => $"--node<{name}>"))));
     }
 

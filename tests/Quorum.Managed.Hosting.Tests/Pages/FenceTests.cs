@@ -161,7 +161,7 @@ public sealed partial class FenceTests(string database)
     };
 
     private NodeProcess Start(params string[] command) =>
-        NodeProcess.Start(["env", "-C", _folder, .. command], [], keepOutput: true);
+        NodeProcess.Start(["env", "-C", _folder, .. command]);
 
     // One transaction as the page tells it. Returns the token that the database has.
     private async Task<string?> WriteAsync(NodeProcess client, int token)

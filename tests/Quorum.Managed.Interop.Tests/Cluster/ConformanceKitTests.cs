@@ -147,7 +147,7 @@ public sealed class ConformanceKitTests
     }
 
     private static NodeProcess Start(params string[] arguments) =>
-        NodeProcess.Start(["python3", Script, .. arguments], [], keepOutput: true);
+        NodeProcess.Start(["python3", Script, .. arguments]);
 
     // As Ctrl-C does. It removes what it has made.
     private static async Task InterruptAsync(NodeProcess server, string address)

@@ -138,7 +138,7 @@ public sealed partial class HarnessTests : CorosyncFixture
         static string Version(CommandResult result) => Versions().Match(result.Output).Value;
         static async Task<CommandResult> RunAsync(params string[] command)
         {
-            await using NodeProcess process = NodeProcess.Start(command, [], keepOutput: true);
+            await using NodeProcess process = NodeProcess.Start(command);
             return await process.WaitAsync(Patience);
         }
     }

@@ -150,7 +150,7 @@ public sealed class CliTests : CorosyncFixture
     [TestCase("no-such-command")]
     public async Task Misuse_exits_64_with_a_line(params string[] arguments)
     {
-        await using NodeProcess process = NodeProcess.Start(QuorumCli.Command(arguments), [], keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(QuorumCli.Command(arguments));
         CommandResult result = await process.WaitAsync(Patience);
         Assert.That(result.ExitCode, Is.EqualTo(64), result.ToString());
         Assert.That(result.Error.TrimEnd('\n'), Is.Not.Empty.And.Not.Contains('\n'));

@@ -37,7 +37,7 @@ public sealed class MapFollowEndTests
             "sh",
             .. QuorumCli.Command("map", prefix, "--follow", "--timeout", "1m", "--endpoint", simulator.Endpoint),
         ];
-        await using NodeProcess shell = NodeProcess.Start(command, [], keepOutput: true);
+        await using NodeProcess shell = NodeProcess.Start(command);
         _ = await shell.WaitAsync(Wait.Bound);
         await simulator.WhenDisconnectedAsync();
         Assert.That(deletions.Count, Is.EqualTo(1));

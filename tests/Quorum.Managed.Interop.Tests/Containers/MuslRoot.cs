@@ -24,9 +24,7 @@ internal static class MuslRoot
         string lane = Path.GetFileName(Environment.GetEnvironmentVariable("QUORUM_TEST_LANE")) ?? "by-hand";
         string folder = Path.Combine(Repository.Root, "artifacts", "musl", lane);
         await using NodeProcess build = NodeProcess.Start(
-            ["bash", Path.Combine(Repository.Root, "tests", "rigs", "versions", "make-musl-root.sh"), folder],
-            [],
-            keepOutput: true);
+            ["bash", Path.Combine(Repository.Root, "tests", "rigs", "versions", "make-musl-root.sh"), folder]);
         build.CloseInput();
         CommandResult result = await build.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);

@@ -85,7 +85,7 @@ public sealed class NoNativeLibraryTests : CorosyncFixture
             "dotnet", "publish", Path.Combine(Repository.Root, "src/Quorum.Managed.Cli"), "-c", configuration,
             "-o", output, "--no-build", "--no-self-contained",
         ];
-        await using NodeProcess process = NodeProcess.Start(publish, [], keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(publish);
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
     }

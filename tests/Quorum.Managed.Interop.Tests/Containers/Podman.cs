@@ -175,7 +175,7 @@ internal sealed class Podman : IAsyncDisposable
         {
             string owner = _rootless ? "1000:1000" : "0:0";
             await using NodeProcess copy = NodeProcess.Start(
-                ["bash", "-c", $"{script} && chown -R {owner} \"$0\"", target, .. arguments], [], keepOutput: true);
+                ["bash", "-c", $"{script} && chown -R {owner} \"$0\"", target, .. arguments]);
             CommandResult result = await copy.WaitAsync(TimeSpan.FromMinutes(1));
             Assert.That(result.ExitCode, Is.Zero, result.Error);
         }

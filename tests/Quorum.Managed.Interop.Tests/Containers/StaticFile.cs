@@ -32,7 +32,7 @@ internal static class StaticFile
         }
 
         await using NodeProcess build = NodeProcess.Start(
-            ["bash", Path.Combine(Repository.Root, "deploy", "build.sh"), Folder], [], keepOutput: true);
+            ["bash", Path.Combine(Repository.Root, "deploy", "build.sh"), Folder]);
         build.CloseInput();
         CommandResult result = await build.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);

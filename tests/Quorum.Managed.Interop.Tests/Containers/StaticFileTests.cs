@@ -89,8 +89,7 @@ public sealed class StaticFileTests : CorosyncFixture
         for (int i = 0; i < 1000; i++)
         {
             string name = $"first-{Environment.ProcessId}-{i}";
-            await using NodeProcess simulator = NodeProcess.Start(
-                [file, "simulate", "--endpoint", "abstract:" + name], [], keepOutput: true);
+            await using NodeProcess simulator = NodeProcess.Start([file, "simulate", "--endpoint", "abstract:" + name]);
             // At the same time, as the monitor's two connections.
             await Task.WhenAll(Task.Run(() => ConnectAsFirst(name)), Task.Run(() => ConnectAsFirst(name + "-cmap")));
             Assert.That(await File.ReadAllTextAsync($"/proc/{simulator.Pid}/maps"), Does.Not.Contain(".so"));

@@ -69,7 +69,7 @@ public sealed class ImpostorTests : CorosyncFixture
             {
                 string[] words = [.. arguments.Select(word => word is "LIMIT" ? $"{limit.TotalSeconds}s" : word)];
                 await using NodeProcess process = NodeProcess.Start(
-                    ["nsenter", $"--net={network.Path}", .. QuorumCli.Command(words)], [], keepOutput: true);
+                    ["nsenter", $"--net={network.Path}", .. QuorumCli.Command(words)]);
                 return await process.WaitAsync(Wait.Bound);
             },
             static run => run.ExitCode != 2 || run.Error.Contains(NotTrusted, StringComparison.Ordinal));

@@ -110,7 +110,7 @@ public sealed class PrometheusTests : CorosyncFixture
     private static async Task AssertRulesAsync(string file)
     {
         string cases = Path.Combine(Repository.Root, "tests/Quorum.Managed.Interop.Tests/Gateway", file);
-        await using NodeProcess test = NodeProcess.Start(["promtool", "test", "rules", cases], [], keepOutput: true);
+        await using NodeProcess test = NodeProcess.Start(["promtool", "test", "rules", cases]);
         CommandResult result = await test.WaitAsync(Wait.Bound);
         Assert.That(result.ExitCode, Is.Zero, result.ToString());
     }
@@ -150,8 +150,7 @@ public sealed class PrometheusTests : CorosyncFixture
     {
         string file = Path.Combine(_folder, "metrics");
         await File.WriteAllTextAsync(file, (await gateway.GetAsync("/metrics")).Body);
-        await using NodeProcess lint = NodeProcess.Start(
-            ["bash", "-c", $"promtool check metrics <{file}"], [], keepOutput: true);
+        await using NodeProcess lint = NodeProcess.Start(["bash", "-c", $"promtool check metrics <{file}"]);
         CommandResult result = await lint.WaitAsync(Wait.Bound);
         Assert.That((result.ExitCode, result.Output + result.Error), Is.EqualTo((0, "")));
     }

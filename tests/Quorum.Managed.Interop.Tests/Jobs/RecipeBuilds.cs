@@ -77,9 +77,7 @@ internal sealed class RecipeBuilds : IDisposable
         try
         {
             await using NodeProcess build = NodeProcess.Start(
-                ["dotnet", "build", project, "-c", "Release", "-nologo", "-m:1", "-o", $"{project}/out"],
-                [],
-                keepOutput: true);
+                ["dotnet", "build", project, "-c", "Release", "-nologo", "-m:1", "-o", $"{project}/out"]);
             CommandResult result = await build.WaitAsync(Wait.BuildBound);
             Assert.That(result.ExitCode, Is.Zero, result.ToString());
             Assert.That(result.Output, Does.Not.Contain("warning CS"));

@@ -26,7 +26,7 @@ public static class LibquorumFiles
     /// <summary>Runs a command on this machine. It must succeed. Returns its output.</summary>
     public static async Task<string> ExpectAsync(params string[] command)
     {
-        await using NodeProcess process = NodeProcess.Start(command, [], keepOutput: true);
+        await using NodeProcess process = NodeProcess.Start(command);
         process.CloseInput();
         CommandResult result = await process.WaitAsync(Wait.BuildBound);
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);

@@ -155,8 +155,7 @@ public sealed class ConstraintFormTests
         await using QuorumSimulator corosync = QuorumSimulator.Start();
         await using NodeProcess run = NodeProcess.Start(
             ["unshare", "--mount", "sh", "-ec", Script, "sh", .. QuorumCli.Command(command.Split(' '))],
-            [new("CIB", CibOf(resources, constraints)), new("QUORUM_ENDPOINT", corosync.Endpoint)],
-            keepOutput: true);
+            [new("CIB", CibOf(resources, constraints)), new("QUORUM_ENDPOINT", corosync.Endpoint)]);
         return await run.WaitAsync(Wait.Bound);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class PacemakerCluster : IAsyncDisposable
     // The guard removes the cluster when its input ends, even if this process was killed. So it must not be a child of
     // this process, which would be killed too. Its output ends when it has done its work.
     private PacemakerCluster() =>
-        _guard = NodeProcess.Start(["setsid", "--fork", Program, "guard"], _environment, keepOutput: true);
+        _guard = NodeProcess.Start(["setsid", "--fork", Program, "guard"], _environment);
 
     /// <summary>The variables by which a script finds this cluster.</summary>
     public KeyValuePair<string, string>[] Variables => [.. _environment];
@@ -66,7 +66,7 @@ internal sealed class PacemakerCluster : IAsyncDisposable
 
     /// <summary>A command of the script.</summary>
     public NodeProcess Script(params string[] words) =>
-        NodeProcess.Start([Program, .. words], _environment, keepOutput: true);
+        NodeProcess.Start([Program, .. words], _environment);
 
     /// <summary>Waits for its success.</summary>
     public async Task<string> RunAsync(params string[] words)

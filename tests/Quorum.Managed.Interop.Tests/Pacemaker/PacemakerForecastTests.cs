@@ -19,8 +19,7 @@ public sealed class PacemakerForecastTests
         string form = Rounds.IsLong ? "all" : "short";
         await using NodeProcess script = NodeProcess.Start(
             [Path.Combine(Repository.Root, "tests/pacemaker/forecasts.py"), form, QuorumCli.Program],
-            cluster.Variables,
-            keepOutput: true);
+            cluster.Variables);
         CommandResult result = await script.WaitAsync(TimeSpan.FromHours(1));
         Assert.That(result.ExitCode, Is.Zero, result.Output + result.Error);
         Assert.That(result.Output, Does.Match(@"\n[1-9]\d* configurations, 0 wrong"));

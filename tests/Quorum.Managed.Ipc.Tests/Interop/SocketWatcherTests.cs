@@ -83,7 +83,7 @@ public sealed class SocketWatcherTests
     public async Task Last_connection_closes_the_descriptors_for_waiting_even_at_the_limit_of_open_files()
     {
         string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
-        await using NodeProcess peer = NodeProcess.Start(["dotnet", program, "watcher"], [], keepOutput: true);
+        await using NodeProcess peer = NodeProcess.Start(["dotnet", program, "watcher"]);
         Assert.That((await peer.WaitAsync(Wait.Bound)).ExitCode, Is.Zero, peer.Error);
     }
 

@@ -140,8 +140,7 @@ public sealed class LossOrderTests
                 // The runtime would want threads of its own later.
                 new("DOTNET_TieredCompilation", "0"),
                 new("DOTNET_ThreadPool_ThreadsToKeepAlive", "-1"),
-            ],
-            keepOutput: true);
+            ]);
         return await peer.WaitAsync(Wait.Bound);
     }
 

@@ -36,8 +36,7 @@ public sealed class PoolKeeperTests
     {
         NodeProcess program = NodeProcess.Start(
             ["dotnet", Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll"), "idle-pool", daemon.Path],
-            [new("DOTNET_Thread_DefaultStackSize", "0x20000000"), new("DOTNET_TieredCompilation", "0")],
-            keepOutput: true);
+            [new("DOTNET_Thread_DefaultStackSize", "0x20000000"), new("DOTNET_TieredCompilation", "0")]);
         try
         {
             Assert.That(await program.ReadLineAsync(Wait.Bound), Is.EqualTo("idle"), program.Error);
@@ -56,7 +55,7 @@ public sealed class PoolKeeperTests
     private static async Task LimitAddressesAsync(NodeProcess program, string softLimit)
     {
         await using NodeProcess limit =
-            NodeProcess.Start(["prlimit", $"--pid={program.Pid}", $"--as={softLimit}:"], [], keepOutput: true);
+            NodeProcess.Start(["prlimit", $"--pid={program.Pid}", $"--as={softLimit}:"]);
         CommandResult end = await limit.WaitAsync(Wait.Bound);
         Assert.That(end.ExitCode, Is.Zero, end.Error);
     }

@@ -27,9 +27,7 @@ public sealed class WaitingAllocationTests
     {
         string peer = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
         await using NodeProcess program = NodeProcess.Start(
-            ["dotnet", peer, "allocations", $"{callers}", $"{calls}", $"{delayMilliseconds}", $"{cancellable}"],
-            [],
-            keepOutput: true);
+            ["dotnet", peer, "allocations", $"{callers}", $"{calls}", $"{delayMilliseconds}", $"{cancellable}"]);
         CommandResult end = await program.WaitAsync(2 * Wait.Bound);
         Assert.That((end.ExitCode, end.Output), Is.EqualTo((0, "0 bytes\n")), end.Error);
     }

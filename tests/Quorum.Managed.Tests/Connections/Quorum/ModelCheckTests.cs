@@ -202,7 +202,7 @@ public sealed class ModelCheckTests
     public async Task Connect_v1_where_another_process_answers_for_cmap_is_transient_and_sends_nothing()
     {
         string program = Path.Combine(AppContext.BaseDirectory, "Quorum.Managed.TestPeer.dll");
-        await using NodeProcess other = NodeProcess.Start(["dotnet", program, "daemon"], [], keepOutput: true);
+        await using NodeProcess other = NodeProcess.Start(["dotnet", program, "daemon"]);
         try
         {
             string directory = Path.GetDirectoryName(await other.ReadLineAsync(Wait.Bound))!;
@@ -224,7 +224,7 @@ public sealed class ModelCheckTests
     public async Task Connect_v1_to_a_2x_with_the_process_id_of_a_newer_daemon_is_refused()
     {
         using RawOldDaemon old = new(is2x: true);
-        await using NodeProcess newer = NodeProcess.Start(["cat"], [], keepOutput: true);
+        await using NodeProcess newer = NodeProcess.Start(["cat"]);
         RememberAsNewerDaemon(newer.Pid, underId: Environment.ProcessId);
         QuorumConnectionOptions options =
             new() { Endpoint = QuorumEndpoint.Path(old.Path), ConnectTimeout = Wait.Bound };
