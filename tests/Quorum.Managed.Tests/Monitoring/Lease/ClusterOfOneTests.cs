@@ -50,6 +50,24 @@ public sealed class ClusterOfOneTests : SimulatorFixture
             Does.Contain(Cure).And.Not.Contain("majority").And.Not.Contain("lease"));
     }
 
+    // The refused file has no id for its first node.
+    [TestCase(1, QuorumState.Unknown)]
+    [TestCase(3, QuorumState.Quorate)]
+    public async Task Cluster_of_the_package_is_recognized_without_its_node_list(int count, QuorumState expected)
+    {
+        await using SimulatorGroup nodes = Start(count, "debian", "127.0.0.1", hasRefused: true);
+        nodes[1].SetKey("nodelist.node.0.nodeid", Deleted);
+        nodes[1].SetKey("runtime.votequorum.ev_barrier", CmapValue.Of((uint)count));
+        await using QuorumMonitor monitor = Watch(nodes, QuorumAssurance.Live);
+        QuorumSnapshot now = monitor.Current;
+        await PassUntilAsync(
+            () => (now = monitor.Current)
+                is { IsQuorate: true } or { UnknownReason: QuorumUnknownReason.NotExclusive },
+            "an answer");
+
+        Assert.That(now.State, Is.EqualTo(expected));
+    }
+
     [Test]
     public async Task Connection_gives_the_answer_of_the_cluster_of_the_package()
     {
