@@ -50,8 +50,10 @@ internal sealed record ElectionProcess(
     // another random number in each group, so such members of a node can only be paired off.
     private static ElectionProcess Take(List<ElectionProcess> processes, CpgMember member)
     {
-        ElectionProcess[] free = [.. processes.Where(one =>
-            one.Member.NodeId == member.NodeId && one is { Elects: false, HasPacemakersTerm: false })];
+        // One that only reports Pacemaker's choice comes last, so that the leader beside it gets the term.
+        ElectionProcess[] free = [.. processes
+            .Where(one => one.Member.NodeId == member.NodeId && one is { Elects: false, HasPacemakersTerm: false })
+            .OrderBy(static one => one.IsIdle)];
         ElectionProcess? same = IsRandom(member)
             ? Array.Find(free, static one => one.Answer is { IsInContainer: true, Role: not ElectionRole.Observer })
                 ?? Array.Find(free, static one => one is { NamesLeader: true, ProcessId: null })

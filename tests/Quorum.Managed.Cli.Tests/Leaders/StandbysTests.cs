@@ -68,6 +68,24 @@ public sealed class StandbysTests
     }
 
     [Test]
+    public void Pacemakers_leader_in_a_container_has_answered_beside_an_idle_container([Values] bool isIdleFirst)
+    {
+        NodeId node = new(1);
+        ElectionProcess[] processes = ElectionProcess.Merge(
+            [
+                new(new(node, 0x8000_0001), null) { NamesLeader = true, IsIdle = isIdleFirst },
+                new(new(node, 0x8000_0002), null) { NamesLeader = true, IsIdle = !isIdleFirst },
+            ],
+            [],
+            [new(node, 0x8000_0003)]);
+
+        Standbys standbys = Standbys.Of(
+            new("billing", node, LeaderSource.Pacemaker), processes.Select(static one => new NamedProcess(one, null)));
+
+        Assert.That(standbys.HasLeaderAnswered);
+    }
+
+    [Test]
     public async Task Chosen_node_without_a_program_is_told_apart_and_still_leads([Values] bool hasProgram)
     {
         await using RecordedCluster cluster = new(script: FakeCrmMon.Outcomes["NotRunning"].Script);
