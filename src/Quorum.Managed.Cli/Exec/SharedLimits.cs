@@ -8,7 +8,8 @@ internal sealed record SharedLimits(string? Memory, string? Cpu)
     private const string Consequence = "When the command uses it up, exec is held up too, and may stop the command "
         + "only after another node has taken over. ";
 
-    private const string Recipe = "or limit only the command: see \"Limit only the program\" in the manual's exec.md.";
+    private const string Recipe =
+        "or limit only the command: see \"Limit only the program\" in the manual's systemd.md.";
 
     // proc: the folder of this process in /proc.
     public static SharedLimits Read(string proc = "/proc/self")

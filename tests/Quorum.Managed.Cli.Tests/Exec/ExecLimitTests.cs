@@ -75,8 +75,8 @@ public sealed class ExecLimitTests : ExecFixture
         CommandResult end = await RunAsync("unshare", "--mount", "bash", "-c", limited, option);
         Assert.That(end.ExitCode, Is.Zero, end.Error);
         Assert.That(end.Output, Does.Contain("ran"));
-        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*memory.high.*MemoryMax=.*exec.md"));
-        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*CPU limit.*weight.*exec.md"));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*memory.high.*MemoryMax=.*systemd.md"));
+        Assert.That(end.Error.Split('\n'), Has.Exactly(count).Match("warning: .*CPU limit.*weight.*systemd.md"));
     }
 
     [Test]
