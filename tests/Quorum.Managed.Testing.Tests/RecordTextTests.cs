@@ -34,9 +34,10 @@ public sealed class RecordTextTests
         }
 
         string text = record.ToString()!;
-        Assert.That(text, Does.Not.Match(@"\w\[\]|`|System\."));
+        Assert.That(text, Does.Not.Match(@"\w\[\]|`|System\.|Bound"));
         Assert.That(
             type.GetProperties(BindingFlags.Public | BindingFlags.Instance).Select(static property => property.Name)
+                .Where(static name => !name.StartsWith("Bound", StringComparison.Ordinal))
                 .Where(name => !text.Contains($" {name} = ", StringComparison.Ordinal)),
             Is.Empty);
     }
