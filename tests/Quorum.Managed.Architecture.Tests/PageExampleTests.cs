@@ -18,7 +18,6 @@ public sealed partial class PageExampleTests
     private const string TestingGuide = "docs/testing.md";
 
     [TestCase("README.md", "samples/Quickstart/", "QuorumChanged { Quorate = True")]
-    [TestCase("README.md", "samples/Monitor/", "step 1:")]
     [TestCase("README.md", "ReadmeLeader.cs", "writing with fencing token")]
     [TestCase("docs/connection.md", "samples/Callbacks/", "quorate True")]
     [TestCase("docs/monitor.md", "samples/Monitor/", "step 1:")]
